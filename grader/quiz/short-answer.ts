@@ -66,53 +66,25 @@ export interface UnsafeChange {
   /** What the changed code does. It must not say what the protocol does instead. */
   readonly change: string;
   readonly run: readonly string[];
-  /** What any run needs in order to expose the flaw, as a clause. */
-  readonly trigger: string;
-  /** The violation that such a run must end in, as a noun phrase. */
-  readonly harm: string;
-  readonly fix: string;
+  /** The marking guide for the run. Each item must need a step that only someone who knows the protocol would take. */
+  readonly marks: readonly string[];
+  /** A last task, about the correct protocol. Its wording must not reveal which change is the unsafe one. */
+  readonly followUp: ShortAnswerTask;
   readonly mistakes: string;
 }
 
-/** A change that looks suspicious, but violates no safety property. */
+/** A change that looks dangerous, but violates no safety property. */
 export interface SafeChange {
   readonly change: string;
   readonly reason: string;
+  /** The rules of the protocol that an explanation must use in order to earn its point. */
+  readonly mark: string;
 }
 
-function listRepairTasks(ask: string, verdict: string, flaw: UnsafeChange): ShortAnswerTask[] {
-  return [
-    {
-      ask: `${ask} Number its steps, and end by saying which guarantee is violated.`,
-      answer: flaw.run.map((step, i) => (i === 0 ? `${verdict} ${step}` : step)),
-      marks: [
-        `A run in which ${flaw.trigger}. Any other correct run that this change makes possible earns both points too.`,
-        `The run continues to ${flaw.harm}, and every other rule of the protocol is obeyed.`,
-      ],
-    },
-    {
-      ask: "Fix it: state the rule that the code should follow instead.",
-      answer: flaw.fix,
-      marks: [`This rule, or another that stops all such runs. "Don't do that" isn't a rule.`],
-    },
-  ];
-}
-
-/** Asks for a run that exposes one of the flaws, and for the fix. It is worth 3 points. */
-export function askToBreak(
-  { shared }: ShortAnswerDraw,
-  system: string,
-  flaws: readonly UnsafeChange[],
-): ShortAnswer {
-  const flaw = shared.pick(flaws);
-  return {
-    setting: `${system} It works as in the course, except for this: ${flaw.change}`,
-    tasks: listRepairTasks("Give a run that breaks it.", "", flaw),
-    mistakes: flaw.mistakes,
-  };
-}
-
-/** Shows an unsafe change and a safe one, and asks for a run, the fix and a defense of the other. It is worth 4 points. */
+/**
+ * Shows an unsafe change and a safe one, and asks for a run that breaks the first, a defense of the second, and the follow-up.
+ * It doesn't ask for a fix, since anyone can undo a change.
+ */
 export function askWhichBreaks(
   { shared, random }: ShortAnswerDraw,
   system: string,
@@ -127,13 +99,20 @@ export function askWhichBreaks(
     setting: `${system} Consider each of these decisions by itself, with everything else as in the course.`,
     items: changes,
     tasks: [
-      ...listRepairTasks("One of the two is unsafe. Say which, and give a run that shows it.", verdict, flaw),
       {
-        ask: "Explain why the other is safe.",
-        answer: harmless.reason,
-        marks: ["This reason, or another that covers every run. One run that goes well isn't enough."],
+        ask: `One of the two is unsafe. Say which, and give a run that ends in harm. Wherever a node makes a choice, say
+          which rule of the protocol it follows.`,
+        answer: flaw.run.map((step, i) => (i === 0 ? `${verdict} ${step}` : step)),
+        marks: flaw.marks,
       },
+      {
+        ask: "Explain why the other is safe in every run. Say which rules of the protocol make the difference.",
+        answer: harmless.reason,
+        marks: [harmless.mark],
+      },
+      flaw.followUp,
     ],
-    mistakes: `${flaw.mistakes} Picking the right decision earns nothing by itself.`,
+    mistakes: `${flaw.mistakes} Picking the right decision earns nothing by itself, and nor does a run that skips the
+      protocol's steps. Accept any other run or reason that is correct and as complete.`,
   };
 }

@@ -105,7 +105,7 @@ function renderSyllabus(weeks: readonly ScheduledWeek[], lectures: readonly Sche
     [
       `    npm run class init ../class -- --weeks=${weeks.length} --start=2027-01-11`,
       exam(`--name=midterm --chapters="${midterm.join(",")}" --points=21`),
-      exam("--name=final --avoid=midterm --points=35"),
+      exam("--name=final --avoid=midterm --points=31"),
     ].join("\n"),
     ...weeks.map((week) => renderWeek(week, weeks.length, lectures)),
   ].join("\n\n");

@@ -38,7 +38,7 @@ export async function planDeadlines(root: string, weeks = "", start = ""): Promi
     written: { weight: 10, points: 10, count: plan.length, dropLowest: 1 },
     interview: { weight: 15, points: 4, count: 3, supervised: true },
     midterm: { weight: 20, points: 21, supervised: true },
-    final: { weight: 30, points: 35, supervised: true },
+    final: { weight: 30, points: 31, supervised: true },
   };
   return { chapters, components };
 }

@@ -1,6 +1,6 @@
 /* Questions for exams, with their model answers. No handout has this file. */
 
-import { askToBreak, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+import { askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
 
 const lowWaterMark: ShortAnswerTemplate = {
   name: "01.4/low-water-mark",
@@ -8,13 +8,19 @@ const lowWaterMark: ShortAnswerTemplate = {
   make(draw) {
     const [server, client] = draw.nodes;
     const id = draw.random.between(11, 80);
-    const harm = "a second execution of one request";
-    return askToBreak(
+    const followUp = {
+      ask: `Which invariant of a correct server's disk keeps every request from being executed twice? Which writes must
+        be atomic to preserve it?`,
+      answer: `Every executed request has a completion record, or is below the low-water mark. So a record is written
+        atomically with its request's effect, and dropped atomically with the rise of the mark, or after it.`,
+      marks: [`A record or the mark for every executed request, and both pairs of writes.`],
+    };
+    return askWhichBreaks(
       draw,
       `The RPC server ${server} provides exactly-once semantics to the client ${client}, whose next request ID is ${id}.`,
       [
         {
-          change: `whenever it executes a request, it sets the low-water mark to that request's firstIncomplete.`,
+          change: `Whenever the server executes a request, it sets the low-water mark to that request's firstIncomplete.`,
           run: [
             `${client} sends requests ${id} and ${id + 1}, both with firstIncomplete ${id}. The second is delayed, and
               so is a duplicate of the first.`,
@@ -24,13 +30,16 @@ const lowWaterMark: ShortAnswerTemplate = {
             `The duplicate of ${id} isn't below the mark and has no record, so it is executed again. That violates
               at-most-once execution.`,
           ],
-          trigger: "a delayed request lowers the mark after a completion record has been dropped",
-          harm,
-          fix: `The mark is the highest firstIncomplete that the server has seen from that client, so it never falls.`,
+          marks: [
+            `A record that is dropped because a later firstIncomplete raises the mark, a delayed request that lowers the
+              mark, and a duplicate that is executed because it has no record and isn't below the mark.`,
+          ],
+          followUp,
           mistakes: `Lowering the mark with a request whose own ID is below it: the server ignores that request.`,
         },
         {
-          change: `when it restarts, it sets each client's low-water mark to the lowest ID that the client has ever used.`,
+          change: `When the server restarts, it sets each client's low-water mark to the lowest ID that the client has
+            ever used.`,
           run: [
             `Request ${id} is executed and answered. The network holds on to a duplicate of it.`,
             `Request ${id + 1} has firstIncomplete ${id + 1}, so ${server} raises the mark and drops the record of ${id}.`,
@@ -38,13 +47,21 @@ const lowWaterMark: ShortAnswerTemplate = {
             `The duplicate of ${id} isn't below the mark and has no record, so it is executed again. That violates
               at-most-once execution.`,
           ],
-          trigger:
-            "a later request's firstIncomplete makes the server drop a completion record, and the server then restarts",
-          harm,
-          fix: `Keep the mark on disk, update it in the same atomic write that drops the records, and use that mark
-            after a restart.`,
+          marks: [
+            `A record that is dropped because a later firstIncomplete raises the mark, a restart, and a duplicate that
+              is executed because it has no record and isn't below the mark.`,
+          ],
+          followUp,
           mistakes: `Losing the completion records in the crash: they are durable. A retry by a client that is still
             waiting: its record is kept.`,
+        },
+      ],
+      [
+        {
+          change: `The server ignores a request whose ID is below the low-water mark, even if it has never executed it.`,
+          reason: `The mark comes from a firstIncomplete, which is the lowest ID that the client still waits for. So the
+            client has given up on that request, and knows that its outcome is unknown. Executing it zero times is allowed.`,
+          mark: `The client has given up on the request, because the mark never passes an ID that it still waits for.`,
         },
       ],
     );
@@ -60,14 +77,18 @@ const exactlyOnce: ShortAnswerTemplate = {
     const kept = Array.from({ length: id + 5 - waiting }, (_, i) => waiting + i);
     return {
       setting: `${server} is chapter 1's exactly-once RPC server. It has executed the requests ${id} to ${id + 3} of the
-        client ${client}, which sent them all at once, and had sent none before. ${client} has given up on ${id}, is
-        still retrying ${waiting}, and has the replies to ${answered} and ${id + 3}. It now sends request ${id + 4}.`,
+        client ${client}, which sent them all at once, and had sent none before. All its requests are Adds. ${client}
+        has given up on ${id}, is still retrying ${waiting}, and has the replies to ${answered} and ${id + 3}. It now
+        sends request ${id + 4}.`,
       tasks: [
         {
-          ask: `Besides its ID, a request carries one more number for the sake of exactly-once semantics. Define it, and
-            give its value in request ${id + 4}.`,
+          ask: `Besides its ID, a request carries a second number for the sake of exactly-once semantics. Define that
+            number, and give its value in request ${id + 4}.`,
           answer: `It is firstIncomplete, the lowest ID that the client is still waiting on, which is ${waiting}.`,
-          marks: [`The definition and ${waiting}. The field's name isn't needed.`],
+          marks: [
+            `The definition and ${waiting}. The field's name isn't needed. Also accept ${waiting - 1}, if it is defined
+              as the ID up to which the client waits for nothing.`,
+          ],
         },
         {
           ask: `${server} executes request ${id + 4}. Exactly what does it now store about ${client}, and what does it
@@ -75,7 +96,7 @@ const exactlyOnce: ShortAnswerTemplate = {
           answer: `The low-water mark ${waiting}, and the completion records of ${kept.join(", ")}. The duplicate is
             below the mark, so ${server} ignores it, without even replying.`,
           marks: [
-            `The mark, exactly the records from the student's own mark up, and no reply to the duplicate.`,
+            `The mark, exactly the records that the student's own mark doesn't cover, and no reply to the duplicate.`,
           ],
         },
       ],
@@ -178,7 +199,10 @@ const linearizationPoints: ShortAnswerTemplate = {
                 : `Here, the add's point must be before ${at + 20} for ${bob}, and after ${start} for Kim, so there are
                   none.`
             }`,
-          marks: [`Both conditions on the points, and the points or the contradiction.`],
+          marks: [
+            `Each point lies between its operation's invocation and return, and the order of the points explains the
+              results. The answer also needs the points for this history, or the contradiction.`,
+          ],
         },
       ],
       mistakes: `Ordering the operations by their invocations or their returns. The verdict earns nothing by itself.`,

@@ -8,6 +8,13 @@ const manager: ShortAnswerTemplate = {
   make(draw) {
     const [a, b, c, d, e] = draw.nodes;
     const epoch = draw.random.between(3, 9);
+    const followUp = {
+      ask: `In a correct failover, how many of these servers must be fenced, by which formula? Exactly how does the
+        manager then compare their logs?`,
+      answer: `It fences n − syncFollowers, here four. It prefers the log whose last entry has the highest epoch, and
+        among those, the longest.`,
+      marks: [`The formula, and the last entry's epoch before the length.`],
+    };
     return askWhichBreaks(
       draw,
       `A failover manager looks after the servers ${a} to ${e}. ${a} leads epoch ${epoch}, with syncFollowers = 1.`,
@@ -22,11 +29,12 @@ const manager: ShortAnswerTemplate = {
             `That violates one leader per epoch. The two can log different entries with the same epoch and LSN, and no
               server can tell which to reject.`,
           ],
-          trigger: "the first server does get its Promote, but the reply is lost or slow",
-          harm: "two leaders in the same epoch",
-          fix: `After a timeout, start over: get a new epoch, fence a quorum with it, and only then promote a server.`,
-          mistakes: `Letting the first server crash before it gets the Promote, which does no harm. Waiting longer, or
-            telling it to step down, isn't a fix.`,
+          marks: [
+            `A new epoch and a fenced quorum, and then a Promote that arrives although its reply doesn't.`,
+            `Two leaders in one epoch, and why fencing can't stop either: a server rejects only older epochs.`,
+          ],
+          followUp,
+          mistakes: `Letting the first server crash before it gets the Promote, which does no harm.`,
         },
         {
           change: `The manager chooses the new leader once it has three Fenced replies.`,
@@ -35,11 +43,12 @@ const manager: ShortAnswerTemplate = {
             `${c}, ${d} and ${e} are the first to reply Fenced for epoch ${epoch + 1}, and the manager promotes ${c}.`,
             `${b} follows ${c}, and truncates the write. That violates the durability of acknowledged writes.`,
           ],
-          trigger:
-            "the three fenced servers include neither the old leader nor the one follower that acknowledges a write",
-          harm: "an acknowledged write that the new leader lacks",
-          fix: `Wait for n − syncFollowers replies, here four, so that the others are too few to hold or to acknowledge
-            a write by themselves.`,
+          marks: [
+            `A write that is acknowledged with only two copies, as syncFollowers = 1 allows, and three Fenced replies
+              from the other servers.`,
+            `The manager promotes the most up to date of those three, and a holder truncates the write when it follows.`,
+          ],
+          followUp,
           mistakes: `Calling it safe because three is a majority.`,
         },
       ],
@@ -49,12 +58,14 @@ const manager: ShortAnswerTemplate = {
           reason: `The manager still fences a quorum, here all four followers. They reject the old epoch, and the old
             leader can't acknowledge a write without one of them. Every write that it did acknowledge is on one of them
             too.`,
+          mark: `The old leader needs a follower in order to acknowledge a write, and all four reject its epoch.`,
         },
         {
           change: `The manager reports the new leader as soon as it has the Promoted reply, before any server has
             replied Following.`,
           reason: `A quorum is already fenced, so the old leader can acknowledge nothing, and the new one has every
             acknowledged write. Until it has a follower, it merely can't acknowledge new ones.`,
+          mark: `The fenced quorum has disarmed the old leader, and the new one acknowledges nothing without a follower.`,
         },
       ],
     );
@@ -124,34 +135,36 @@ const fencing: ShortAnswerTemplate = {
     const epoch = random.between(3, 9);
     const [flaw, lapse] = shared.pick([
       [
-        `a Fence is answered, but a server's epoch changes only on a Promote or a Follow`,
+        `a server changes its epoch only when it gets a Promote or a Follow. It still replies to every Fence`,
         `${c} replies Fenced, but stays in epoch ${epoch}.`,
       ],
       [
-        `handling a Fence involves no disk write`,
+        `a server writes nothing to its disk when it gets a Fence`,
         `${c} replies Fenced, crashes, and restarts in epoch ${epoch}.`,
       ],
     ] as const);
     return {
       setting: `${a} leads epoch ${epoch}, with the followers ${b} and ${c}, and syncFollowers = 1. The failover manager
-        is correct, but in this version of the servers, ${flaw}.`,
+        is correct, but the servers have a flaw: ${flaw}.`,
       tasks: [
         {
-          ask: `Say what a correct server does when it gets a Fence, in order, and from then on.`,
+          ask: `List the steps that a correct server takes when it gets a Fence, and say what its reply contains. Which
+            messages does it treat differently afterward?`,
           answer: `It durably records the epoch, steps down if it leads, and only then describes its log. From then on
             it rejects older epochs.`,
           marks: [`A durable refusal of older epochs, followed by a reply that describes the log.`],
         },
         {
-          ask: `Give a run in which these servers lose an acknowledged write.`,
+          ask: `Give a run in which these servers lose an acknowledged write. Say how the manager chooses the new
+            leader, and what removes the write.`,
           answer: [
             `The manager can't reach ${a}, and fences the others for epoch ${epoch + 1}. ${b} replies Fenced. ${lapse}`,
             `${a} sends ${ann}'s write to ${c}, which stores it, so ${a} acknowledges it.`,
             `The manager promotes ${b}, by the replies that it has. ${c} follows ${b}, and truncates the write.`,
           ],
           marks: [
-            `A write that the old leader gets acknowledged by a server that has already replied Fenced, and that the new
-              leader lacks.`,
+            `A write that is stored by a server that has already replied Fenced, a leader that is chosen by the logs in
+              those replies, and a follower that truncates the write.`,
           ],
         },
         {
@@ -187,17 +200,17 @@ const staleRead: ShortAnswerTemplate = {
       ],
     ] as const);
     return {
-      setting: `${ann}'s read router uses the leader ${leader} and its followers ${near} and ${far}, which are all at
-        LSN ${lsn}. It sets minLsn to the highest LSN of any ${source} in the session.`,
+      setting: `${ann} has written a read router of a new design. It uses the leader ${leader} and its followers ${near}
+        and ${far}, which are all at LSN ${lsn}. It sets minLsn to the highest LSN of any ${source} in the session.`,
       tasks: [
         {
-          ask: `Name and define the two session guarantees that chapter 3's router provides.`,
+          ask: `Name and define the two session guarantees that a correct read router provides.`,
           answer: `Read-your-writes: each read reflects all of the session's earlier completed writes. Monotonic reads:
             each read reflects every write that the session's earlier reads reflected.`,
           marks: [`Both names and both definitions.`],
         },
         {
-          ask: `Which of them does this router violate? Explain with a run, and fix it.`,
+          ask: `Which of them does ${ann}'s router violate? Explain with a run, and fix it.`,
           answer: `${run} The router must keep the highest LSN of both its writes and its reads.`,
           marks: [`The guarantee by name, a run with a lagging follower, and the fix.`],
         },
@@ -217,8 +230,8 @@ const divergence: ShortAnswerTemplate = {
     const common = random.between(2, 4);
     const repeat = (value: number, count: number) => `${value} `.repeat(count);
     return {
-      setting: `Replication is synchronous, and every failover was done correctly. Each line shows the epochs of the
-        entries in one server's log.`,
+      setting: `A leader acknowledges a write once one follower has it too (syncFollowers = 1). Every failover was done
+        correctly. Each line shows the epochs of the entries in one server's log.`,
       table: [
         `${long}   ${repeat(epoch, common + random.between(3, 4))}`,
         `${recent}   ${repeat(epoch, common)}${repeat(epoch + 1, random.between(1, 2))}`,

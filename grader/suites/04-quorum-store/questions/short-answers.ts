@@ -1,6 +1,15 @@
 /* Questions for exams, with their model answers. No handout has this file. */
 
-import { askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+import { askWhichBreaks, type ShortAnswerTask, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+
+const uniqueVersions: ShortAnswerTask = {
+  ask: `What does a version consist of? Say how a correct coordinator keeps its versions unique, even if it crashes.`,
+  answer: `It is a counter, with the coordinator's ID to break ties. The coordinator chooses a counter above both
+    those that it has read and the highest that it has used, and syncs it before sending the row.`,
+  marks: [
+    `A counter and an ID, and the coordinator's own highest counter, which is durable before it is used.`,
+  ],
+};
 
 const coordinator: ShortAnswerTemplate = {
   name: "04.2/coordinator",
@@ -24,11 +33,13 @@ const coordinator: ShortAnswerTemplate = {
             `Two values have one version, so reads can return either, and read repair never settles it. That violates
               unique versions, and so convergence.`,
           ],
-          trigger:
-            "one coordinator gives two writes the same counter, because they overlap or because the first reached too few replicas",
-          harm: "replicas that hold different values under one version",
-          fix: `The coordinator also keeps the highest counter that it has used, chooses one above both, and syncs it
-            before sending the row.`,
+          marks: [
+            `Two writes through the same coordinator, whose read phases find the same counter, so that both the counter
+              and the coordinator's ID are equal.`,
+            `Replicas that keep whichever came first, since only a higher version replaces a row, so that read repair
+              never settles it.`,
+          ],
+          followUp: uniqueVersions,
           mistakes: `Using two coordinators, whose IDs break the tie.`,
         },
         {
@@ -41,9 +52,12 @@ const coordinator: ShortAnswerTemplate = {
             `${bob} reads from ${b} and ${c}, and gets the old value. A read must return the latest acknowledged write
               or a newer one, so a write is lost.`,
           ],
-          trigger: "a repair of an old value gets a higher version than a client's newer write",
-          harm: "a read that misses an acknowledged write",
-          fix: `A repair carries the row's original version. Only a client's write creates a version.`,
+          marks: [
+            `A repair of an old value whose version beats that of a client's newer write, by its counter or by the
+              coordinator's ID.`,
+            `A replica that takes the repair for its higher version, and a later read quorum that returns the old value.`,
+          ],
+          followUp: uniqueVersions,
           mistakes: `A run without a competing write, in which the new version does no harm.`,
         },
       ],
@@ -52,12 +66,15 @@ const coordinator: ShortAnswerTemplate = {
           change: `A replica acknowledges a ReplicaWrite that it has discarded because of its version.`,
           reason: `An ack says only that the replica will never return anything older. It has a newer row, so it is in
             the state that it would be in had the two writes arrived in order.`,
+          mark: `The replica has a version at least as high, and that is all that a read quorum needs of it.`,
         },
         {
           change: `In its write phase, a Put ignores a late response to its read phase, even one with a higher version
             than its own.`,
           reason: `The read quorum overlaps every write that was acknowledged before the Put began, so the Put's version
             beats all of those. The higher one belongs to a concurrent write, and either of the two may win.`,
+          mark: `The overlap of the quorums, from which the higher version can't have been acknowledged before the Put
+            began.`,
         },
       ],
     );
@@ -118,10 +135,14 @@ const tombstone: ShortAnswerTemplate = {
     const used = n + random.between(3, 9);
     const version = `(${used + 1}, ${d})`;
     return {
-      setting: `Chapter 4's store has the replicas ${nodes.slice(0, 3).join(", ")}, with W = R = 2 and read repair. All
-        three have x with the version (${n}, ${e}). ${d} and ${e} only coordinate. ${d}'s latest
-        write, of x with the version (${used}, ${d}), timed out without reaching any replica. ${ann} now deletes x
-        through ${d}, while ${c} is down.`,
+      setting: `Chapter 4's store has the replicas ${nodes.slice(0, 3).join(", ")}, with W = R = 2 and read repair. ${d} and
+        ${e} are coordinators, and store no rows. These things happen, in order.`,
+      items: [
+        `All three replicas store x with the version (${n}, ${e}).`,
+        `${d} tries to write x with the version (${used}, ${d}). The write reaches no replica, and times out.`,
+        `${c} goes down.`,
+        `${ann} deletes x through ${d}.`,
+      ],
       tasks: [
         {
           ask: `Describe both phases of the delete. Exactly what does ${a} store for x afterward?`,
@@ -133,8 +154,8 @@ const tombstone: ShortAnswerTemplate = {
           ],
         },
         {
-          ask: `${c} returns. ${bob}'s Get of x at ${e} hears from ${a} and ${b}, and later from ${c}. List what ${e}
-            sends from the second response on, with any versions, and say what it waits for.`,
+          ask: `${c} returns, and ${bob} sends ${e} a Get of x. ${a} and ${b} respond first. What does ${e} do then?
+            What does it send when ${c} responds later, with which version, and does it wait for an answer?`,
           answer: `After the second response, it tells ${bob} that there is no value. When ${c}'s late response shows
             the old row, it sends ${c} a ReplicaWrite with the tombstone and its original version, ${version}. It waits
             for no ack.`,
@@ -144,8 +165,7 @@ const tombstone: ShortAnswerTemplate = {
         },
       ],
       mistakes: `Removing the row. The counter ${n + 1}, which the write that timed out would beat if it turned up.
-        Ignoring the late response, or
-        giving the repair a new version.`,
+        Ignoring the late response, or giving the repair a new version.`,
     };
   },
 };

@@ -19,8 +19,8 @@ const ring: ShortAnswerTemplate = {
           marks: [`The definition, and any hash that moves between two old nodes.`],
         },
         {
-          ask: `A node should typically miss its fair share of the keys by only about ${percent}%. How do you configure
-            the ring? Give a number, and the rule behind it.`,
+          ask: `The number of keys on a node should typically be within about ${percent}% of the average. How do you
+            configure the ring? Give a number, and the rule behind it.`,
           answer: `With V virtual nodes each, the typical error is about 1/√V, so V should be about
             ${(100 / percent) ** 2}.`,
           marks: [`Virtual nodes, and a number that comes from 1/√V.`],
@@ -39,9 +39,11 @@ const chooseScheme: ShortAnswerTemplate = {
     const capacity = 1000 * random.between(2, 5);
     const { need, choice, rivals, cost } = shared.pick([
       {
-        need: `Reports scan ranges of order numbers, and must not visit every node.`,
-        choice: `Key ranges, with salting: put hash(key) mod ${shards}, or a somewhat larger number, in front of each
-          key. Without it, every new order would land in the last shard.`,
+        need: `Reports scan ranges of order numbers, and must not visit every node. A reader who knows an order's number
+          must find it with one request.`,
+        choice: `Key ranges, with salting: put hash(key) mod ${2 * shards} in front of each key, so that the inserts
+          keep ${2 * shards} nodes half busy. Any number that is above ${shards} and well below ${10 * shards} will do.
+          Without it, every new order would land in the last shard.`,
         rivals: `Hash mod N, hash slots and consistent hashing all scatter neighboring keys, so a scan visits every node.`,
         cost: `A scan becomes one scan for each prefix, whose results have to be merged. Clients also need a shard map.`,
       },
@@ -49,10 +51,11 @@ const chooseScheme: ShortAnswerTemplate = {
         need: `Orders are read only by number. Operators must be able to pick a small group of keys, and move just those
           to a node of their choice. Shards are never split.`,
         choice: `Hash slots, with many more slots than nodes. Hashing spreads the sequential keys, and the table of
-          owners lets an operator move any slot to any node. Salted ranges with as many prefixes amount to the same, and are right too.`,
+          owners lets an operator move any slot to any node. Salted ranges with as many prefixes amount to the same, and
+          are right too.`,
         rivals: `Under hash mod N and consistent hashing, the hash decides which keys move and where to, even if a node
-          is given fewer virtual nodes. Under plain key ranges,
-          every new order lands in the last shard.`,
+          is given fewer virtual nodes. Under plain key ranges, every new order lands in the last shard. A student who
+          chose salted ranges is right to say that hash slots work too.`,
         cost: `Somebody has to store the table and get it to every client. The number of slots is also fixed, and a scan
           would visit every node.`,
       },
@@ -71,9 +74,11 @@ const chooseScheme: ShortAnswerTemplate = {
           ],
         },
         {
-          ask: `Name the other three schemes, and say why each fails here.`,
+          ask: `Name the other three schemes. For each, say whether it would work here, and why.`,
           answer: rivals,
-          marks: [`All three, each with a requirement that it misses. One reason may serve for several.`],
+          marks: [
+            `All three, each with a requirement that it misses, unless it does work. One reason may serve for several.`,
+          ],
         },
         {
           ask: `What does your choice cost?`,
@@ -89,7 +94,7 @@ const chooseScheme: ShortAnswerTemplate = {
 
 const migration: ShortAnswerTemplate = {
   name: "05.4/migration",
-  points: 3,
+  points: 1,
   make({ random, nodes, people: [ann] }) {
     const [source, target] = random.shuffle(nodes);
     return {
@@ -97,32 +102,18 @@ const migration: ShortAnswerTemplate = {
         nearly caught up, so ${source} freezes the shard. It still has every row.`,
       tasks: [
         {
-          ask: `What does ${source} now do with a read of ${ann}'s row? Defend that rule with a run.`,
-          answer: `It rejects it, like a write. It can't know whether the cutover has happened, so ${target} may have
-            accepted a newer write, which a router with the old map would miss at ${source}.`,
-          marks: [`It rejects reads too, and a read at the source that would miss a write at the target.`],
-        },
-        {
-          ask: `Which state of chapter 1's RPC server has to move along with the rows? Give a run that goes wrong
-            without it.`,
-          answer: `Its completion records. ${source} executes ${ann}'s purchase just before the freeze, and the reply is
-            lost. The retry reaches ${target}, which executes it again.`,
+          ask: `Which event is the cutover? What does ${source} now do with a read of ${ann}'s row? Defend that
+            rule with a run.`,
+          answer: `The cutover is the change of the shard map to name ${target}. ${source} rejects the read, like a write. It
+            can't know whether the cutover has happened, so ${target} may have accepted a newer write, which a router with
+            the old map would miss at ${source}.`,
           marks: [
-            `The completion records or the low-water marks, in any words, and a request that is executed on both servers.`,
-          ],
-        },
-        {
-          ask: `After the cutover, a router still has the old map. Name the messages that get its request to ${target},
-            and say what the router checks in the first reply.`,
-          answer: `${source} replies WrongShard, with the map version that the request carried. That is still the cached
-            map's version, so the router sends the directory a GetMap, caches the newer map in the MapReply, and resends.`,
-          marks: [
-            `A rejection and a fetch of the map, and a comparison of the rejected request's version with the cached one.`,
+            `The change of the map, a rejected read, and a read at the source that would miss a write at the target.`,
           ],
         },
       ],
-      mistakes: `Serving reads because the rows can't change at ${source}. Having the source forward requests or name
-        the new owner, which isn't the course's protocol.`,
+      mistakes: `Serving reads because the rows can't change at ${source}. Taking the freeze or the last copied row for the
+        cutover.`,
     };
   },
 };

@@ -48,7 +48,7 @@ const median: ShortAnswerTemplate = {
   points: 1,
   make({ random }) {
     const isLocal = random.chance(0.5);
-    const cost = isLocal
+    const shipped = isLocal
       ? "Here, each visitor's rows are on one shard, which ships only its top few finished groups."
       : "A visitor's rows can be on any shard, so each ships all its visitors' durations, with their counts.";
     return {
@@ -59,8 +59,11 @@ const median: ShortAnswerTemplate = {
         {
           ask: `Name and define the class of aggregates that the median belongs to. What does each shard ship for this
             report?`,
-          answer: `It is holistic: no summary of a fixed size will do. ${cost}`,
-          marks: [`"Holistic" with its meaning, and a cost that turns on the shard key.`],
+          answer: `It is holistic: no summary of a fixed size will do. ${shipped}`,
+          marks: [
+            `"Holistic" with its meaning, and that a shard ships
+              ${isLocal ? "only finished medians" : "all its durations"}.`,
+          ],
         },
       ],
       mistakes: `Taking the median of the shards' medians.`,
@@ -79,10 +82,13 @@ const countDistinct: ShortAnswerTemplate = {
         distinct search terms, by HyperLogLog with a single bucket. The shards reply ${zeros.join(", ")}.`,
       tasks: [
         {
-          ask: `What does such a number measure, and what is the router's estimate?`,
+          ask: `How did each shard compute its reply? What does the router estimate, if it applies no correction factor?`,
           answer: `It is the most zero bits that the hash of any of the shard's terms starts with. The router takes the
             maximum, ${most}, and estimates roughly 2 to that power, or ${2 ** most}.`,
-          marks: [`Leading zeros of a hash, and 2 to the power of the maximum.`],
+          marks: [
+            `Leading zeros of a hash, and 2 to the power of the maximum. Accept a constant factor, or a count that
+              includes the first 1 bit.`,
+          ],
         },
       ],
       mistakes: `Adding the shards' numbers or their estimates, although one term can be on several shards.`,

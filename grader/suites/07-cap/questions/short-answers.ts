@@ -25,9 +25,9 @@ const definitions: ShortAnswerTemplate = {
       ],
     ] as const);
     return {
-      setting: `A store has the replicas ${a} to ${e}. When ${a} is partitioned from the others, they go on serving
-        reads and writes, and by themselves they meet all of the CAP theorem's requirements. Meanwhile, ${behavior}. A
-        request that is rejected has no effect.`,
+      setting: `A store has the replicas ${a} to ${e}. A partition cuts ${a} off from the other four. Those four go on
+        serving reads and writes, as if they were one server. Meanwhile, ${behavior}. A request that is rejected has no
+        effect.`,
       tasks: [
         {
           ask: `State precisely what availability means in the CAP theorem. Does this store have it during the
@@ -65,15 +65,16 @@ const proof: ShortAnswerTemplate = {
       ],
       [
         `only the messages from ${a} to ${b} are ever lost, and never those from ${b} to ${a}`,
-        `The write has to be at ${a}, since the news of one at ${b} could get through.`,
-        `The write must be at ${a}.`,
+        `No message from ${b} to ${a} had to be lost.`,
+        `A write at ${b} and a read at ${a} are right too, if ${b}'s messages are delayed until the read has returned.`,
       ],
     ] as const);
     return {
       setting: `A vendor says that its store, on the nodes ${a} and ${b}, escapes the CAP theorem because ${claim}.`,
       tasks: [
         {
-          ask: `State the theorem precisely: for which object, on which network, are which guarantees impossible?`,
+          ask: `State the theorem precisely: for which object, on which network, are which guarantees impossible? Say
+            what it means by availability.`,
           answer: `On a network that may lose any number of messages, no read/write register is both linearizable and
             available, meaning that every request to a non-failing node eventually gets a result.`,
           marks: [

@@ -1,6 +1,6 @@
 /* Questions for exams, with their model answers. No handout has this file. */
 
-import { askToBreak, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+import { askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
 
 const happensBefore: ShortAnswerTemplate = {
   name: "08.1/happens-before",
@@ -40,7 +40,7 @@ const causalPast: ShortAnswerTemplate = {
       tasks: [
         {
           ask: `Say exactly what an entry of such a timestamp counts. How are e and f related, and how many events
-            happen before both?`,
+            happen before e and also happen before f?`,
           answer: `It counts that node's events that are the stamped event or happen before it. Each vector is ahead in
             some entry, so e and f are concurrent. Their causal pasts share the lesser count of each node, which makes
             ${x} + ${y} + ${z} = ${x + y + z} events.`,
@@ -108,35 +108,52 @@ const commitWait: ShortAnswerTemplate = {
     const start = `${a}'s clock is ${error} ms fast, and ${b}'s is ${error} ms slow. At true time 100, ${a}'s interval
       is [100, ${100 + 2 * error}].`;
     const common = {
-      trigger:
-        "the first server's clock is ahead of the second's, both within ε, and T2 starts soon after T1 is acknowledged",
-      harm: "a timestamp for T2 that is below T1's, with numbers that follow from the intervals",
-      fix: `Take latest as the timestamp, and reply only once earliest has passed it.`,
+      marks: [
+        `Two clocks that are within ε of the true time, a T2 that starts after T1 is acknowledged, and a lower timestamp for
+          T2, with numbers that follow from the intervals.`,
+      ],
+      followUp: {
+        ask: `Name and define the guarantee that is at stake. Argue that the course's own rule provides it.`,
+        answer: `External consistency: a transaction that starts after another has finished gets a higher timestamp.
+          T1's server waits until earliest has passed its timestamp, so the true time has too. T2 later takes latest,
+          which is at least the true time.`,
+        marks: [`The guarantee, and both comparisons with the true time.`],
+      },
       mistakes: `Transactions that overlap, which may get either order. A clock that is off by more than ε.`,
     };
-    return askToBreak(
+    return askWhichBreaks(
       draw,
       `A database on ${a} and ${b} takes commit timestamps from TrueTime, with ε = ${error} ms.`,
       [
         {
           ...common,
-          change: `a server takes earliest as the timestamp, and replies at once.`,
+          change: `A server takes earliest as the timestamp, and replies once earliest has passed the timestamp.`,
           run: [
             start,
-            `T1 gets 100, and is acknowledged.`,
+            `T1 gets 100, and is acknowledged at 101.`,
             `At 105, T2 starts at ${b}, whose interval is [${105 - 2 * error}, 105], and gets ${105 - 2 * error}. That
               violates external consistency.`,
           ],
         },
         {
           ...common,
-          change: `a server replies once the middle of its interval has passed the timestamp.`,
+          change: `A server takes latest as the timestamp, and replies once the middle of its interval has passed the
+            timestamp.`,
           run: [
             start,
             `T1 gets ${100 + 2 * error}, and is acknowledged at ${101 + error}.`,
             `At ${105 + error}, T2 starts at ${b}, whose latest is ${105 + error}, and gets that. That violates external
               consistency.`,
           ],
+        },
+      ],
+      [
+        {
+          change: `A server takes the middle of its interval as the timestamp, and replies once earliest is more than ε
+            past the timestamp.`,
+          reason: `When T1 is acknowledged, the true time is more than ε past its timestamp. The middle of a later
+            interval is at most ε behind the true time, so T2's timestamp is higher.`,
+          mark: `Both bounds: on the true time at T1's reply, and on how far T2's timestamp can lag.`,
         },
       ],
     );

@@ -76,7 +76,8 @@ const strongest: QuestionTemplate<Exercise> = {
   needsCourse: true,
   picksHardCases: true,
   make(_, { random }) {
-    const level = random.pick(levels);
+    // The last model would reward a guess at whichever sounds weakest.
+    const level = random.pick(levels.slice(0, -1));
     const steps = drawSteps(random, 7, level);
     if (!steps) return undefined;
     return {

@@ -1,31 +1,39 @@
 /* Questions for exams, with their model answers. No handout has this file. */
 
-import { askToBreak, askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+import { askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
 
 const recovery: ShortAnswerTemplate = {
   name: "10.4/recovery",
   points: 4,
   make(draw) {
     const [c, p, q] = draw.random.shuffle(draw.nodes);
-    const harm = "one participant that commits and another that aborts";
+    const followUp = {
+      ask: `State the rule of presumed abort. Argue that, in the correct protocol, it never gives a participant that is
+        in doubt the wrong outcome.`,
+      answer: `A transaction that the coordinator knows nothing about has aborted. It isn't collecting that
+        transaction's votes, so it can't commit it later. Nor has it committed it, since a commit record is synced
+        before anyone is told, and kept until every participant's commit is durable.`,
+      marks: [`The rule, and why the transaction can neither have committed already nor commit later.`],
+    };
     return askWhichBreaks(
       draw,
       `A bank runs two-phase commit with presumed abort. ${c} is the coordinator, and ${p} and ${q} are the participants.`,
       [
         {
-          change: `On Commit, a participant writes its changes, sends Ack, and then syncs.`,
+          change: `A participant doesn't sync when it records that a transaction has committed.`,
           run: [
             `Both vote yes, and ${c} commits. ${q} commits and acknowledges.`,
-            `${p} sends its Ack, and crashes before the sync. It restarts in doubt.`,
+            `${p} sends its Ack, and crashes. Only its prepare record was synced, so it restarts in doubt.`,
             `${c} has both Acks, and deletes its commit record.`,
             `${p} inquires, and ${c}, knowing nothing, answers Abort. ${p} aborts what ${q} committed, which violates
               atomicity.`,
           ],
-          trigger:
-            "a participant crashes between its Ack and its sync, and the coordinator then forgets the transaction",
-          harm: `${harm}, by way of an inquiry that is answered Abort`,
-          fix: `A participant makes its commit durable before it sends Ack, since an Ack means that it will never ask
-            again.`,
+          marks: [
+            `A participant that has sent its Ack restarts with its prepare record, and so is in doubt and inquires.`,
+            `The coordinator has deleted its record after the last Ack, and so answers Abort, although the other
+              participant has committed.`,
+          ],
+          followUp,
           mistakes: `Stopping at the crash: the prepare record survives, so nothing is lost until the inquiry is
             answered wrongly.`,
         },
@@ -38,24 +46,27 @@ const recovery: ShortAnswerTemplate = {
             `${q}'s yes arrives before the vote timeout, and ${c} commits.`,
             `${q} commits what ${p} aborted, which violates atomicity.`,
           ],
-          trigger:
-            "a participant that has voted yes inquires while the coordinator is still collecting votes",
-          harm,
-          fix: `While it is collecting a transaction's votes, the coordinator doesn't answer an inquiry about it. It
-            could also abort the transaction for good, and then answer.`,
+          marks: [
+            `A participant that is in doubt inquires while the coordinator is still collecting votes, and so has no record.`,
+            `It obeys the Abort, while its yes still counts, so the coordinator and the other participant commit.`,
+          ],
+          followUp,
           mistakes: `An inquiry after a crash of the coordinator or after the last Ack, for which Abort is harmless.`,
         },
       ],
       [
         {
-          change: `The coordinator doesn't sync after deleting a commit record.`,
+          change: `The coordinator doesn't sync when it deletes a commit record.`,
           reason: `A crash can only bring the record back. The coordinator then repeats Commit, and the participants,
             which have all committed, just acknowledge it again.`,
+          mark: `A restarted coordinator repeats Commit for each record, and a participant's own record makes it only
+            acknowledge that.`,
         },
         {
-          change: `On Abort, a participant releases its locks without syncing.`,
+          change: `A participant doesn't sync when it records that a transaction has aborted.`,
           reason: `If a crash loses the abort, the participant is merely in doubt again. It inquires, and the
             coordinator, which has no commit record, answers Abort again.`,
+          mark: `The participant is in doubt again and inquires, and a coordinator without a record gives the same outcome.`,
         },
       ],
     );
@@ -67,39 +78,65 @@ const coordinator: ShortAnswerTemplate = {
   points: 3,
   make(draw) {
     const [c, p, q] = draw.random.shuffle(draw.nodes);
-    const harm = "one participant that commits, and another that inquires and is told Abort";
-    const end = `${q} is in doubt, and inquires. ${c} has no record, so it answers Abort. ${q} aborts what ${p}
-      committed, which violates atomicity.`;
-    return askToBreak(
+    const followUp = {
+      ask: `A correct coordinator restarts. Which records of transactions can it find on its disk, and what do they
+        contain? What does it do for each, and until when?`,
+      answer: `Only a commit record, which lists the participants. It sends all of them Commit until each has sent an
+        Ack, and then deletes the record. An undecided or aborted transaction has left nothing.`,
+      marks: [`Commit records only, with the participants, and Commit to all of them until the last Ack.`],
+    };
+    return askWhichBreaks(
       draw,
       `A bank runs two-phase commit with presumed abort. ${c} is the coordinator, and ${p} and ${q} are the participants.`,
       [
         {
-          change: `the coordinator counts a participant's Inquire as its Ack, once it has sent Commit in answer.`,
+          change: `The coordinator counts a participant's Inquire as its Ack, once it has sent Commit in answer.`,
           run: [
             `Both vote yes, and ${c} commits. ${p} commits and acknowledges, but the Commit to ${q} is lost.`,
             `${q} inquires. ${c} answers Commit, and deletes the record. That Commit is lost too.`,
-            end,
+            `${q} inquires again. ${c} has no record, so it answers Abort. ${q} aborts what ${p} committed, which
+              violates atomicity.`,
           ],
-          trigger:
-            "the answer to an Inquire is lost, or its receiver crashes before syncing, and the record is deleted",
-          harm,
-          fix: `Keep the record until every participant has said that its commit is durable, which only an Ack does.`,
+          marks: [
+            `A lost answer to an Inquire, a record that is deleted once all have acknowledged, and a second Inquire that
+              is answered Abort for want of a record.`,
+          ],
+          followUp,
           mistakes: `Leaving ${q} waiting forever: it asks again.`,
         },
         {
-          change: `the coordinator writes and syncs a commit record when the first Ack arrives.`,
+          change: `The coordinator numbers its transactions. After a restart, it continues from the highest number that
+            it has ever put in a commit record.`,
           run: [
-            `Both vote yes. ${c} sends Commit to ${p}, which commits.`,
-            `${c} crashes before ${q} gets a Commit, and before any Ack arrives. It restarts.`,
-            end,
+            `${c} gives a transfer the next number. Only ${p} gets the Prepare, and votes yes.`,
+            `${c} crashes. It writes nothing before it commits, so it gives the same number to a second transfer.`,
+            `${p} has a prepare record with that number, so it takes the new Prepare for a duplicate, and repeats its yes.
+              ${q} votes yes too.`,
+            `${c} commits. ${p} commits its half of the first transfer, and ${q} its half of the second, which violates
+              atomicity.`,
           ],
-          trigger: "the coordinator crashes after one Commit has got through, and before any Ack arrives",
-          harm,
-          fix: `Sync the commit record after the last yes, and before anyone is told of the commit. That is the commit
-            point.`,
-          mistakes: `Leaving ${q} waiting forever: it asks. Having the restarted coordinator ask for votes again,
-            although it knows nothing of the transaction.`,
+          marks: [
+            `A number that is reused because an undecided transaction leaves no record, and a participant whose old
+              prepare record or vote is then counted for the new transaction.`,
+          ],
+          followUp,
+          mistakes: `Stopping at the repeated number, without showing what a participant does with it.`,
+        },
+      ],
+      [
+        {
+          change: `When the votes time out, the coordinator tells only the application. It writes nothing to its disk,
+            sends the participants nothing, and forgets the transaction.`,
+          reason: `A participant that has voted yes keeps its locks, and inquires until it is answered. The coordinator
+            knows nothing about the transaction, so by presumed abort it answers Abort, which is what it decided.`,
+          mark: `A participant in doubt inquires, and a coordinator that knows nothing answers Abort.`,
+        },
+        {
+          change: `If an Inquire arrives after its transaction's last Ack, the coordinator answers Abort, even though
+            the transaction has committed.`,
+          reason: `An Ack means that its sender's commit is durable, so no participant can be in doubt again. The
+            Inquire is an old one, and its sender, which has committed, ignores the answer.`,
+          mark: `An Ack follows a synced commit, and a participant that is no longer in doubt ignores an Abort.`,
         },
       ],
     );

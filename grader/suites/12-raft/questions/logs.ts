@@ -162,7 +162,6 @@ export const overwritten: QuestionTemplate<Exercise> = {
 /** Asks which entries a leader commits, given its followers' acknowledgments. */
 export const committed: QuestionTemplate<Exercise> = {
   name: "12.2/committed",
-  needsCourse: true,
   make(work, draw) {
     const { random } = draw;
     const ids = numberedIds(5);

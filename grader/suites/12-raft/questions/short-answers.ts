@@ -1,6 +1,28 @@
 /* Questions for exams, with their model answers. No handout has this file. */
 
-import { askToBreak, askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+import {
+  askWhichBreaks,
+  type SafeChange,
+  type ShortAnswerTask,
+  type ShortAnswerTemplate,
+} from "#quiz/short-answer.ts";
+
+const electionSafety = "Election Safety: no term has two leaders.";
+const leaderCompleteness = "Leader Completeness: the leader of every later term has each committed entry.";
+const stateMachineSafety = "State Machine Safety: no two servers apply different commands at the same index.";
+
+/** Asks which property a run violates, and where its proof breaks down. */
+function askForProperty(property: string, step: string): ShortAnswerTask {
+  return {
+    ask: `Name and state the safety property of Raft that your run violates. Outline why it holds in correct Raft, and
+      say which step of that argument the unsafe decision removes.`,
+    answer: `${property} ${step}`,
+    marks: [
+      `The property's name and meaning, the argument, and the step. Accept another of Raft's properties if the run
+        violates it.`,
+    ],
+  };
+}
 
 const completeness: ShortAnswerTemplate = {
   name: "12.2/completeness",
@@ -68,42 +90,84 @@ const election: ShortAnswerTemplate = {
   make(draw) {
     const [a, b, c] = draw.random.shuffle(draw.nodes.slice(0, 3));
     const t = draw.random.between(3, 9);
-    const harm = "two leaders in the same term";
-    return askToBreak(
+    return askWhichBreaks(
       draw,
       `A Raft cluster has the servers ${draw.nodes.slice(0, 3).join(", ")}. All are followers in term ${t}, with equal
         logs.`,
       [
         {
-          change: `a server clears votedFor whenever it accepts an AppendEntries, as well as when its term rises.`,
+          change: `A server clears votedFor whenever it accepts an AppendEntries, as well as when its term rises.`,
           run: [
             `${a} and ${c} both become candidates in term ${t + 1}. ${b} votes for ${a}, which wins.`,
             `${a}'s heartbeat reaches ${b}, which forgets its vote. Nothing from ${a} reaches ${c}.`,
             `${c}'s request reaches ${b}, which grants it. ${c} wins term ${t + 1} too, which violates Election Safety.`,
           ],
-          trigger: "the winner's AppendEntries reaches a voter before a rival's request of the same term",
-          harm,
-          fix: `A server forgets its vote only when its term rises.`,
+          marks: [
+            `Two candidates in one term, and a voter that grants the second its vote because votedFor is empty again, so
+              that each has a majority, counting its own vote.`,
+          ],
+          followUp: askForProperty(
+            electionSafety,
+            `Two majorities share a server, and a server votes only once in a term. The decision removes the second step.`,
+          ),
           mistakes: `Two leaders in different terms, which Raft allows.`,
         },
         {
-          change: `a candidate counts every RequestVoteReply that has voteGranted set, once for each sender.`,
+          change: `A candidate counts every RequestVoteReply that has voteGranted set, once for each sender.`,
           run: [
             `${a} campaigns in term ${t + 1}. ${b} votes for it, but the reply is slow.`,
             `${a} times out, and campaigns in term ${t + 2}. Those requests are lost.`,
             `${c} times out until it is in term ${t + 2} too, and wins it with ${b}'s vote.`,
             `The old reply arrives, and ${a} leads term ${t + 2} too, which violates Election Safety.`,
           ],
-          trigger:
-            "a vote from an earlier term arrives late, and its sender has backed a rival in the current term",
-          harm,
-          fix: `A candidate counts only votes for its current term, and starts each election's count afresh.`,
+          marks: [
+            `A candidate that times out into a new term and then counts a vote from the old one, while that voter is
+              free to back a rival because the term has risen.`,
+          ],
+          followUp: askForProperty(
+            electionSafety,
+            `Two majorities of one term's votes share a server, which votes only once in a term. The decision removes
+              the first step, since the votes needn't be from one term.`,
+          ),
           mistakes: `Two leaders in different terms, which Raft allows. A duplicated reply, which this code counts once.`,
+        },
+      ],
+      [
+        {
+          change: `A follower that hasn't voted in its term grants a RequestVote of that term, even if it has already
+            heard from the term's leader.`,
+          reason: `The leader has the votes of a majority, and none of those servers votes again in that term. The rival
+            can collect only the rest, which are too few.`,
+          mark: `The leader's majority has used up its votes for the term.`,
+        },
+        {
+          change: `A leader that is cut off goes on accepting commands for as long as it hears of no later term, even
+            after the others have elected a new leader.`,
+          reason: `The two lead different terms. The old one needs a majority in order to commit a new command, and any
+            majority includes a server that has voted in the later term, and so rejects the earlier one.`,
+          mark: `Different terms, and a voter in every majority that rejects the old term.`,
         },
       ],
     );
   },
 };
+
+const safeReplicationChanges: readonly SafeChange[] = [
+  {
+    change: `A follower truncates its log at a conflict without checking whether it has committed the entries that
+      it removes.`,
+    reason: `It accepts requests only from a leader of its own term or a later one. By Leader Completeness, that
+      leader has every entry that the follower has committed, so none of those can conflict.`,
+    mark: `Stale terms are rejected, and any other leader has the committed entries.`,
+  },
+  {
+    change: `A follower keeps any entries beyond the end of an AppendEntries that has no conflict, even if they
+      come from a deposed leader.`,
+    reason: `It acknowledges and commits only as far as the request's end, so such entries are neither counted nor
+      applied. They are truncated when a request conflicts with them.`,
+    mark: `Both the acknowledgment and the commit index stop at the request's end.`,
+  },
+];
 
 const replication: ShortAnswerTemplate = {
   name: "12.2/replication",
@@ -127,11 +191,17 @@ const replication: ShortAnswerTemplate = {
             `${c} returns and wins term ${t + 3}, since its last term, ${t + 1}, beats ${b}'s ${t}. It overwrites x,
               which violates Leader Completeness.`,
           ],
-          trigger:
-            "a leader commits an entry from an earlier term, while another server has a conflicting entry from a term in between",
-          harm: "that server's election, and the loss of the committed entry",
-          fix: `A leader counts replicas only for an entry of its own term. Earlier entries are committed along with
-            that one.`,
+          marks: [
+            `A leader commits an entry from an earlier term, while another server has a conflicting entry from a term in
+              between.`,
+            `That server wins an election because its last term is higher than its voter's, and overwrites the entry.`,
+          ],
+          followUp: askForProperty(
+            leaderCompleteness,
+            `Some server both stored the entry and voted for the later leader. It still had the entry when it voted, so
+              by the election restriction the leader has it too. The decision removes the last step: if the entry is
+              from an old term, a log can be more up-to-date without having it.`,
+          ),
           mistakes: `Electing a server that the election restriction would stop. Blaming the missing no-op, which is
             optional.`,
         },
@@ -145,30 +215,46 @@ const replication: ShortAnswerTemplate = {
               ${i + 2}. It passes the check, and nothing in it conflicts with y.`,
             `${a} applies y at ${i + 2}, where the others applied z. That violates State Machine Safety.`,
           ],
-          trigger: `a follower has a leftover entry beyond the end of a request that passes the consistency check, and
-            leaderCommit covers that index`,
-          harm: "two servers that apply different commands at one index",
-          fix: `Take the lesser of leaderCommit and the index at which the request ends, and never lower the commit index.`,
+          marks: [
+            `A follower has a deposed leader's entry beyond the end of a request, and keeps it, because the request
+              passes the consistency check and has no conflict.`,
+            `A leader that could win its election has committed another entry at that index, and its leaderCommit makes
+              the follower apply the leftover.`,
+          ],
+          followUp: askForProperty(
+            stateMachineSafety,
+            `Every later leader has the committed entries, and a follower applies only entries that the consistency
+              check and Log Matching show to be the leader's. The decision removes the second step, since the check
+              covers nothing beyond the request's end.`,
+          ),
           mistakes: `A request that includes the conflicting entry, which truncates the leftover first.`,
         },
       ],
-      [
-        {
-          change: `A leader ignores hintIndex, and lowers nextIndex by one after a rejection, though never to matchIndex
-            or below.`,
-          reason: `nextIndex is only a guess. The consistency check decides what a follower accepts, and only matchIndex
-            counts toward a commit, so the repair merely takes more round trips.`,
-        },
-        {
-          change: `A follower keeps any entries beyond the end of an AppendEntries that has no conflict, even if they
-            come from a deposed leader.`,
-          reason: `It acknowledges and commits only as far as the request's end, so such entries are neither counted nor
-            applied. They are truncated when a request conflicts with them.`,
-        },
-      ],
+      safeReplicationChanges,
     );
   },
 };
+
+const safePersistenceChanges: readonly SafeChange[] = [
+  {
+    change: `A server never syncs its commit index, so a crash can make it forget that an entry is committed, even
+      one that it has applied. (There are no snapshots.)`,
+    reason: `A committed entry is synced on a majority, so the election restriction puts it in every later
+      leader's log, whoever knows that it is committed. The server learns the commit index again, and replays the
+      same entries into a state machine that the crash has emptied.`,
+    mark: `The election restriction protects the entry without using the commit index, and the server replays its
+      log.`,
+  },
+  {
+    change: `A leader sends a new entry to its followers just before it syncs it, so a crash can leave them with
+      an entry that the leader has lost.`,
+    reason: `The leader counts itself toward a majority only once it has synced. It restarts as a follower, and
+      never leads that term again, so it can't create a different entry with the same index and term. Log Matching
+      still holds.`,
+    mark: `An unsynced copy isn't counted, and a crash ends the leader's term, so no other entry gets that index
+      and term.`,
+  },
+];
 
 const persistence: ShortAnswerTemplate = {
   name: "12.3/persistence",
@@ -177,7 +263,6 @@ const persistence: ShortAnswerTemplate = {
     const [a, b, c, d, e] = draw.nodes;
     const i = draw.random.between(5, 40);
     const t = draw.random.between(2, 7);
-    const harm = "a committed entry that is overwritten, or that a later leader lacks";
     return askWhichBreaks(
       draw,
       `A Raft cluster has the servers ${a} to ${e}, which can crash and restart. ${a} leads term ${t}, and all logs end
@@ -190,40 +275,49 @@ const persistence: ShortAnswerTemplate = {
             `${c} commits x at index ${i}, on itself, ${b} and ${d}. ${b} didn't vote, so it restarts after a crash in
               term ${t}.`,
             `${a} reaches ${b} with its own y at ${i}. Term ${t} doesn't look stale, so ${b} replaces x.`,
-            `${a} wins a later term with the votes of ${b} and ${e}, without x. That violates Leader Completeness.`,
+            `${a} wins a later term with the votes of ${b} and ${e}, since its log is at least as up-to-date as theirs.
+              It lacks x.`,
           ],
-          trigger:
-            "a server learns of a term without voting in it, acknowledges an entry, restarts, and then obeys the old leader",
-          harm,
-          fix: `A new term must be durable before the server sends any message in it, however it learned of the term.`,
+          marks: [
+            `A server learns of a term without voting in it, acknowledges an entry, restarts, and lets the old leader
+              replace the entry, because that leader's term no longer looks stale.`,
+            `A vote that the election restriction allows, with the logs compared, for a leader that lacks the committed
+              entry.`,
+          ],
+          followUp: askForProperty(
+            leaderCompleteness,
+            `Some server both stored the entry and voted for the later leader. It still had the entry when it voted, so
+              by the election restriction the leader has it too. The decision removes the middle step, which needs that
+              server to reject earlier terms.`,
+          ),
           mistakes: `A server that votes twice in one term: votes are still saved.`,
         },
         {
-          change: `A leader's matchIndex for itself is the end of its log, which it syncs only at the next heartbeat.`,
+          change: `A follower syncs its log only when an AppendEntries has changed the log's length.`,
           run: [
-            `${a} appends x at index ${i}. ${b} and ${c} store it and acknowledge, so ${a} commits and applies it.`,
-            `${a} crashes before its sync, and restarts without x.`,
-            `${d} wins term ${t + 1} with the votes of ${a} and ${e}, without x. That violates Leader Completeness.`,
+            `${a} appends y at index ${i}, gets it to ${b} alone, and is cut off.`,
+            `${c} wins term ${t + 1} with the votes of ${d} and ${e}. ${b} learns of that term, and saves it.`,
+            `${c} sends x, at index ${i}, to ${b} and ${d}. ${b} replaces the conflicting y, so its log is as long as before,
+              and it doesn't sync. Both acknowledge, and ${c} commits x.`,
+            `${b} crashes, and restarts with y. ${a} wins a later term with the votes of ${b} and ${e}, since its log is at
+              least as up-to-date as theirs. It lacks x.`,
           ],
-          trigger: "the leader is needed for a bare majority, commits, and loses the entry in a crash",
-          harm,
-          fix: `A leader counts itself toward an entry's majority only once it has synced that entry.`,
-          mistakes: `A run in which three followers have the entry, so that it survives.`,
+          marks: [
+            `A follower replaces a deposed leader's conflicting entry, and its unsynced acknowledgment completes a
+              majority.`,
+            `A vote that the election restriction allows, with the logs compared, for a leader that lacks the committed
+              entry.`,
+          ],
+          followUp: askForProperty(
+            leaderCompleteness,
+            `Some server both stored the entry and voted for the later leader. It still had the entry when it voted, so
+              by the election restriction the leader has it too. The decision removes the middle step, since a crash can
+              take the entry away.`,
+          ),
+          mistakes: `A run in which three other servers have synced the entry, so that it survives.`,
         },
       ],
-      [
-        {
-          change: `A server that restarts sets its commit index to 0. (There are no snapshots.)`,
-          reason: `Being committed depends on what a majority has stored, and not on who knows it. The server learns the
-            commit index again from a leader, or by committing as one, and replays the same entries into a state machine
-            that the crash has emptied.`,
-        },
-        {
-          change: `A server that restarts becomes a follower, even if it was the leader of the term on its disk.`,
-          reason: `Its vote for itself in that term is durable, so the term can't get a second leader. The cluster only
-            needs a new election, and the election restriction protects the committed entries.`,
-        },
-      ],
+      safePersistenceChanges,
     );
   },
 };
@@ -234,12 +328,21 @@ const snapshots: ShortAnswerTemplate = {
   make(draw) {
     const [a, b, c] = draw.nodes;
     const i = draw.random.between(10, 60);
-    return askToBreak(
+    const followUp = {
+      ask: `A correct follower gets an InstallSnapshot. What does it compare to decide whether to install it? If it
+        does, what does it compare to decide which entries to keep?`,
+      answer: `It installs a snapshot that ends after its commit index. It keeps the later entries if its log has the
+        snapshot's last index with the same term, and otherwise none.`,
+      marks: [
+        `The commit index or the last applied index, and then the term of the entry at the snapshot's last index.`,
+      ],
+    };
+    return askWhichBreaks(
       draw,
       `A Raft cluster has the leader ${a} and the followers ${b} and ${c}. All have committed entries 1 to ${i}.`,
       [
         {
-          change: `a follower installs the snapshot in an InstallSnapshot whenever it ends later than the follower's own
+          change: `A follower installs the snapshot in an InstallSnapshot whenever it ends later than the follower's own
             snapshot.`,
           run: [
             `${b} stores and applies entries through ${i + 4}, but its acknowledgments are lost. ${a} committed them
@@ -248,28 +351,39 @@ const snapshots: ShortAnswerTemplate = {
             `${b} has no snapshot that late, so it installs this one. Its state machine loses entries ${i + 3} and
               ${i + 4}, but an applied command must never be undone.`,
           ],
-          trigger:
-            "a snapshot reaches a follower that has applied more than it covers, because of lost acknowledgments or a delay",
-          harm: "a state machine that goes back in time",
-          fix: `Install a snapshot only if it ends after the commit index, or after the last applied entry. Acknowledge
-            it either way.`,
+          marks: [
+            `A leader that sends a snapshot because its nextIndex for the follower is in the compacted part of its log,
+              and a follower that has applied more than that, and so goes back in time.`,
+          ],
+          followUp,
           mistakes: `Comparing with the end of the log, whose entries may be a deposed leader's.`,
         },
         {
-          change: `a follower that installs the snapshot in an InstallSnapshot always starts again with an empty log.`,
+          change: `A follower that installs the snapshot in an InstallSnapshot always starts again with an empty log.`,
           run: [
             `${b} stores entries through ${i + 4}, with commit index ${i}. Its acknowledgment is slow. ${c} has stored
               entries only through ${i + 2}.`,
             `${a} commits and compacts through ${i + 2}, and sends ${b} the snapshot. Then the acknowledgment arrives,
               and it commits through ${i + 4}.`,
             `${b} installs the snapshot, and discards entries ${i + 3} and ${i + 4}.`,
-            `${a} crashes, and ${c} wins with ${b}'s vote, without those entries. That violates Leader Completeness.`,
+            `${a} crashes, and ${c} wins with ${b}'s vote, since their logs now end alike. It lacks those entries. That
+              violates Leader Completeness.`,
           ],
-          trigger: "a follower has acknowledged entries beyond the end of a snapshot that it then installs",
-          harm: "the loss of an entry that was committed on the strength of that acknowledgment",
-          fix: `If the follower's log has the snapshot's last entry, with the same term, keep the entries after it.
-            Discard them only otherwise.`,
+          marks: [
+            `A follower discards entries whose acknowledgment counts toward a commit, and the election restriction then
+              lets it vote for a leader that lacks them.`,
+          ],
+          followUp,
           mistakes: `Always keeping the later entries, which may continue an abandoned history.`,
+        },
+      ],
+      [
+        {
+          change: `A follower skips the consistency check of an AppendEntries whose prevLogIndex is before the end of
+            its own snapshot. It takes only the entries that come after the snapshot.`,
+          reason: `A snapshot holds only committed entries. By Leader Completeness, the leader of the follower's current
+            term has them all, so the check could only have succeeded.`,
+          mark: `A snapshot covers only committed entries, and a leader that isn't stale has those.`,
         },
       ],
     );

@@ -1,6 +1,6 @@
 /* Questions for exams, with their model answers. No handout has this file. */
 
-import { askToBreak, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+import { askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
 
 const readIndex: ShortAnswerTemplate = {
   name: "13.4/read-index",
@@ -9,37 +9,56 @@ const readIndex: ShortAnswerTemplate = {
     const [a, b, c] = draw.nodes;
     const [ann, bob] = draw.people;
     const i = draw.random.between(20, 90);
-    const harm = "a get that misses a write which was acknowledged before the get began";
-    return askToBreak(
+    const followUp = {
+      ask: `Exactly what does the index in a ReadState cover, and as of which moment?`,
+      answer: `It covers every command that was committed when the ReadIndex was sent. It says nothing about commands
+        that were committed while the ReadState was on its way, or about what the store has applied.`,
+      marks: [
+        `Committed commands, as of the sending of the ReadIndex, or of the moment when the leader received it.`,
+      ],
+    };
+    return askWhichBreaks(
       draw,
       `A key-value store on ${a}, ${b} and ${c} serves gets with ReadIndex. ${a} leads, and its log ends at ${i}.`,
       [
         {
-          change: `a get that arrives while a ReadIndex is outstanding uses that one's ReadState.`,
+          change: `A get that arrives while a ReadIndex is outstanding uses that one's ReadState.`,
           run: [
             `A get makes ${a} send a ReadIndex. ${c} acknowledges the heartbeat, but its message is slow.`,
             `${b} is elected with ${c}'s vote, and acknowledges ${ann}'s write of x.`,
             `${bob} then asks ${a} for x, and joins the outstanding ReadIndex.`,
             `${c}'s message arrives, and ${a} returns the old x. That violates linearizability.`,
           ],
-          trigger:
-            "a write completes after the ReadIndex was sent, and a get that begins later shares its confirmation",
-          harm,
-          fix: `A confirmation serves only the gets that had arrived when its ReadIndex was sent. Later ones need another.`,
+          marks: [
+            `A majority's confirmation that is delayed, a new leader that completes a write, and a get that begins after
+              that and shares the old confirmation.`,
+          ],
+          followUp,
           mistakes: `Blaming the first get, which overlaps the write, and may return the old value.`,
         },
         {
-          change: `a server answers a get from its store at the moment when the get's ReadState arrives.`,
+          change: `A server answers a get from its store as soon as the get's ReadState arrives.`,
           run: [
             `${a} commits ${ann}'s write of x as entry ${i + 1}, acknowledges it, and crashes.`,
             `${b} is elected. Its log has the entry, but its store has applied only ${i}.`,
             `${bob} asks ${b} for x. A majority confirms that ${b} leads, and it returns the old x. That violates
               linearizability.`,
           ],
-          trigger: "a new leader is confirmed before its store has applied what its predecessor committed",
-          harm,
-          fix: `Also wait until the store has applied the ReadState's index.`,
+          marks: [
+            `A new leader whose log has an acknowledged write that its store hasn't applied, and a ReadState that it
+              gets because a majority confirms that it leads.`,
+          ],
+          followUp,
           mistakes: `Using a leader that was deposed before it asked, which gets no ReadState.`,
+        },
+      ],
+      [
+        {
+          change: `A server that has the ReadState for a get goes on to serve it in the usual way, even if it learns in
+            the meantime that another server has become the leader.`,
+          reason: `The read index covers every write that was acknowledged before the get began, and the server waits
+            until it has applied that. Any write that it lacks overlaps the get, which may therefore be ordered first.`,
+          mark: `The read index covers the writes from before the get, and any others are concurrent with it.`,
         },
       ],
     );
@@ -100,8 +119,8 @@ const chooseReads: ShortAnswerTemplate = {
       : "usually agree to a millisecond, but one sometimes stands still for a minute";
     return {
       setting: `A key-value store runs on Raft, and a round trip between its servers takes ${tripMs} ms. Gets must be
-        linearizable, must not write to disk, and may spend ${isLease ? tripMs / 5 : 3 * tripMs} ms at the leader. The
-        servers' clocks ${clocks}.`,
+        linearizable, and must not write to disk. The leader must answer a get within
+        ${isLease ? tripMs / 5 : 3 * tripMs} ms of receiving it. The servers' clocks ${clocks}.`,
       tasks: [
         {
           ask: `Chapter 13 has three ways to serve a linearizable get. Choose one, and say why each of the other two

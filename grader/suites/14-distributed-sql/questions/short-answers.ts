@@ -1,6 +1,17 @@
 /* Questions for exams, with their model answers. No handout has this file. */
 
-import { askToBreak, askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+import { askWhichBreaks, type ShortAnswerTask, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+
+const wholeTransactions: ShortAnswerTask = {
+  ask: `In correct Percolator, a reader whose start timestamp is above a transaction's commit timestamp sees all of
+    its writes. Argue this, from the order of the gateway's phases and from what a reader does at each key.`,
+  answer: `The commit timestamp is requested after every key is locked, and the oracle's timestamps rise, so the
+    reader started after that too. At each key it finds the new version, or else the lock. A lock makes it wait, or
+    ask the primary and roll the key forward with the same commit timestamp.`,
+  marks: [
+    `All locks precede the reader's start, so it finds a version or a lock, and a lock is settled by the primary.`,
+  ],
+};
 
 const percolator: ShortAnswerTemplate = {
   name: "14.4/percolator",
@@ -25,10 +36,13 @@ const percolator: ShortAnswerTemplate = {
             `The audit reads ${100 - amount} from ${x}. It has seen half of the transfer, which is read skew, and
               violates its consistent snapshot.`,
           ],
-          trigger:
-            "a reader starts after the commit timestamp is issued, and reads the secondary before it is locked",
-          harm: "a snapshot with only half of the transfer",
-          fix: `Ask for the commit timestamp only once every key is locked.`,
+          marks: [
+            `A reader whose start timestamp is above the commit timestamp reads the secondary before it is locked, and
+              so isn't made to wait.`,
+            `It then sees the new primary, because a Get returns the newest version that was committed at or below the
+              reader's start timestamp.`,
+          ],
+          followUp: wholeTransactions,
           mistakes: `A reader whose timestamp is below the commit timestamp, which sees neither write.`,
         },
         {
@@ -38,10 +52,12 @@ const percolator: ShortAnswerTemplate = {
             `An audit at ${other} meets the lock on ${x}, waits for its TTL, and rolls the primary back.`,
             `${x} holds 100 and ${y} holds ${100 + amount}, which violates atomicity.`,
           ],
-          trigger:
-            "the secondary commits while the primary's Commit is lost or slow, and another gateway rolls the primary back",
-          harm: "a transfer that is half committed for good",
-          fix: `Commit the primary alone, and the secondaries only after it has replied Committed.`,
+          marks: [
+            `Only the secondary's Commit arrives, and another gateway meets the primary's lock and waits out its TTL.`,
+            `That gateway's Rollback succeeds, because the primary alone decides the outcome, and nothing undoes the
+              secondary.`,
+          ],
+          followUp: wholeTransactions,
           mistakes: `Losing only the secondary's Commit, which lock resolution rolls forward.`,
         },
       ],
@@ -51,11 +67,13 @@ const percolator: ShortAnswerTemplate = {
             are still locked.`,
           reason: `The primary's commit is the commit point, and the secondaries' rows are durable in their intents. A
             later reader of ${y} meets the lock, and waits or rolls it forward, so it can't see the old balance.`,
+          mark: `The new row is already in the secondary's intent, and a reader that meets it waits or rolls it forward.`,
         },
         {
           change: `The lock TTL is cut to ${draw.random.between(2, 9)} ms, which is less than a healthy commit takes.`,
           reason: `The TTL decides only when to send the primary a Rollback. Whichever of that and the Commit arrives
             first is final, and both gateways follow it, so a wrong guess costs only a retry.`,
+          mark: `The Rollback and the Commit race at the primary, and the loser is told the outcome, and follows it.`,
         },
       ],
     );
@@ -69,40 +87,60 @@ const resolution: ShortAnswerTemplate = {
     const [g, other] = draw.nodes;
     const [x, y] = draw.random.shuffle(["A", "B", "C", "D"]);
     const ts = draw.random.between(10, 80);
-    return askToBreak(
+    const followUp = {
+      ask: `A correct gateway resolves an expired lock on ${y}. Which command does it send first, and to which key? What
+        does it send after each of the two possible replies, with which timestamps?`,
+      answer: `It sends ${x} a Rollback under the holder's start timestamp, ${ts}. After Aborted, it sends ${y} the
+        same. After Committed, it sends ${y} a Commit, with the commit timestamp from that reply.`,
+      marks: [
+        `A Rollback at the primary, rather than a query, and both continuations, with the holder's own timestamps.`,
+      ],
+    };
+    return askWhichBreaks(
       draw,
       `A database runs Percolator. The gateway ${g} is moving money from ${x}, the primary, to ${y}, with start
         timestamp ${ts}. The gateway ${other} runs audits.`,
       [
         {
-          change: `when a lock's TTL has passed, a gateway sends a Get to the primary. If that is Locked too, it sends
-            its Rollback to the secondary alone.`,
+          change: `When a secondary's lock outlives its TTL, a gateway reads the primary. If that is still locked by the
+            same transaction, the gateway removes the secondary's lock, and carries on.`,
           run: [
             `${g} locks both rows, and sends the Commit for ${x}, which is slow.`,
             `An audit waits out the TTL at ${y}, finds ${x} still locked, and rolls ${y} back.`,
             `The Commit arrives, and ${x} commits. Half of the transfer is lost, which violates atomicity.`,
           ],
-          trigger:
-            "the holder is only slow, and commits its primary after the secondary has been rolled back",
-          harm: "a transfer that is half committed for good",
-          fix: `Send the Rollback to the primary, which settles the outcome for good, and then roll the secondary back
-            or forward as its reply says.`,
-          mistakes: `A holder that has died before committing, for which this does no harm. A longer TTL isn't a fix.`,
+          marks: [
+            `A holder that already has every Prewritten, and whose Commit of the primary still succeeds, because the
+              read left nothing there to stop it. That is the commit point, so the secondary's write is lost.`,
+          ],
+          followUp,
+          mistakes: `A holder that has died before committing, for which this does no harm.`,
         },
         {
-          change: `a gateway that rolls a secondary forward gets a new commit timestamp for it from the oracle.`,
+          change: `When a secondary's lock outlives its TTL, a gateway reads the primary. If the transaction has neither
+            a lock nor a version there, the gateway removes the secondary's lock, and carries on.`,
           run: [
-            `${g} commits ${x} at ${ts + 1}, and dies with ${y} still locked.`,
-            `An audit at ${ts + 2} reads the new ${x}, and meets the lock on ${y}.`,
-            `It learns that the primary has committed, and commits ${y} at ${ts + 3}.`,
-            `It then reads the old ${y}. It has seen half of the transfer, which is read skew, and violates its
-              consistent snapshot.`,
+            `${g} sends both Prewrites together. ${y} is locked, but the one for ${x} is slow.`,
+            `An audit waits out the TTL at ${y}, finds nothing at ${x}, and rolls ${y} back. Its read leaves no record
+              at ${x}.`,
+            `The Prewrite locks ${x}. ${g} now has both Prewrittens, so it commits ${x}, which is the commit point.`,
+            `The new ${y} is gone. Half of the transfer is lost, which violates atomicity.`,
           ],
-          trigger:
-            "the holder commits only its primary, and a reader's start timestamp falls between the two commit timestamps",
-          harm: "a snapshot with only half of the transfer",
-          fix: `Commit the secondary with the holder's own commit timestamp, which the primary's reply carries.`,
-          mistakes: `A reader that starts after the lock was resolved, which sees both writes.`,
+          marks: [
+            `Prewrites that are sent in parallel, and a late one that still locks the primary, because the read left
+              nothing there to stop it. The holder then commits without the secondary.`,
+          ],
+          followUp,
+          mistakes: `A primary that has already been rolled back, for which this does no harm.`,
+        },
+      ],
+      [
+        {
+          change: `The lock TTL is 0, so a gateway starts to resolve a lock as soon as it meets it, even if the holder
+            is healthy and about to commit.`,
+          reason: `Resolving starts with a Rollback at the primary. Whichever of that and the holder's Commit arrives
+            first is final, and the loser is told so, and follows it. A hasty gateway causes only retries.`,
+          mark: `The attempt to abort races with the Commit at the primary, which records the winner for good.`,
         },
       ],
     );
@@ -169,8 +207,7 @@ const woundWait: ShortAnswerTemplate = {
           ask: `Under wound-wait, what does each gateway do? Say which command goes to which key.`,
           answer: `${older}'s transaction is older, by priorityTs, so its gateway at once sends a Rollback to B, the
             primary of ${younger}'s. When that is answered Aborted, it sends one to D, and prewrites D again.
-            ${younger}'s gateway waits, learns of the abort, and
-            retries.`,
+            ${younger}'s gateway waits, learns of the abort, and retries.`,
           marks: [`${older} wounds ${younger} by a Rollback that goes to B first, while ${younger} waits.`],
         },
         {

@@ -1,30 +1,27 @@
 /* Questions for exams, with their model answers. No handout has this file. */
 
-import { askToBreak, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
+import { askWhichBreaks, type ShortAnswerTemplate } from "#quiz/short-answer.ts";
 
 const oracle: ShortAnswerTemplate = {
   name: "19.3/oracle",
   points: 2,
   make({ shared, random, nodes: [a, b, c], people: [ann, bob] }) {
     const size = 100 * random.between(2, 9);
-    const [design, run, fix] = shared.pick([
+    const [design, run] = shared.pick([
       [
-        `the leader of term t count in memory from ${size} × t. No term needs ${size} timestamps`,
+        `the leader of term t counts in memory from ${size} × t. No term needs ${size} timestamps`,
         `${a} leads term 1 and is cut off, and ${b} wins term 2. ${ann}'s deposit commits at ${2 * size + 2}. ${bob}
           then begins at ${a}, which issues ${size + 1}.`,
-        `Choose each number when an entry of the log is applied. It is also right to keep the ranges, and have the
-          leader confirm that it still leads, by ReadIndex or a lease, before it answers.`,
       ],
       [
-        `each node reserve ${size} timestamps at a time through the log, and hand them out as requests arrive`,
+        `each node reserves ${size} timestamps at a time through the log, and hands them out as requests arrive`,
         `${a} reserves 1 to ${size}, and ${b} the next ${size}. ${ann}'s deposit commits at ${size + 2}. ${bob} then
           begins at ${a}, which hands out 1.`,
-        `A batch may serve only the requests that were already waiting when it was sent.`,
       ],
     ] as const);
     return {
       setting: `The database of chapter 19 has its timestamp oracle in a Raft group on ${a}, ${b} and ${c}. To make it
-        faster, a colleague has ${design}.`,
+        faster, a colleague changes it so that ${design}.`,
       tasks: [
         {
           ask: `Define serializability and strict serializability. Which property must the oracle's timestamps have for
@@ -35,12 +32,16 @@ const oracle: ShortAnswerTemplate = {
           marks: [`A serial order, real time, and timestamps that are fresh.`],
         },
         {
-          ask: `Give a run of two transactions that this design breaks. Say what the second one reads and why, and fix
-            the design.`,
+          ask: `Give a run of two transactions that this design breaks. Say what the second one reads, and why. If a
+            correct oracle batches requests through its log, when does it choose their numbers, and which requests may a
+            batch serve?`,
           answer: `${run} ${bob}'s snapshot has only the versions committed up to that number, so it lacks the finished
-            deposit. ${fix}`,
+            deposit. A correct oracle chooses the numbers when it applies the batch's entry, and gives them only to
+            requests that were waiting when the batch was sent.`,
           marks: [
-            `A later transaction whose snapshot lacks an earlier commit, and any fix that makes the timestamps fresh.`,
+            `A later transaction whose snapshot lacks an earlier commit, numbers that are chosen when an entry is
+              applied, and no request that joins a batch after it was sent. Accept another way of batching that keeps
+              timestamps fresh.`,
           ],
         },
       ],
@@ -55,16 +56,23 @@ const snapshot: ShortAnswerTemplate = {
   make(draw) {
     const [a, b, c] = draw.nodes;
     const ts = draw.random.between(10, 80);
-    const fix = `A snapshot must hold everything that can affect a later reply: all versions, all intents, and the
-      record of every commit and rollback.`;
-    return askToBreak(
+    const followUp = {
+      ask: `State the condition that chapter 19 sets for any snapshot. Besides the newest rows, which three kinds of
+        state must a shard's snapshot therefore preserve?`,
+      answer: `A state machine that is restored from it must reply to every future sequence of commands exactly as the
+        original would. That takes the locks with their intents, the old versions, and the rollback records.`,
+      marks: [
+        `The same replies to all future commands, and locks, old versions and rollback records, in any words.`,
+      ],
+    };
+    return askWhichBreaks(
       draw,
       `In the database of chapter 19, a Raft group on ${a}, ${b} and ${c} replicates the shard of row A. Transaction
-        ${ts} writes A, and a row B in another group.`,
+        ${ts} writes A, and a row B in another group. A replica's snapshot is a list of commands,
+        which it replays into an empty shard.`,
       [
         {
-          change: `a shard's snapshot keeps only the commands that were answered Prewritten or Committed, and the
-            Rollbacks that removed an intent.`,
+          change: `A snapshot leaves out each Rollback that found no lock to remove.`,
           run: [
             `The Prewrite for A, the primary, is slow. A reader that is stuck at B sends A a Rollback, is told Aborted,
               and rolls B back.`,
@@ -72,24 +80,22 @@ const snapshot: ShortAnswerTemplate = {
             `The Prewrite arrives and succeeds. The gateway already has B's Prewritten, so it commits A. Half of the
               transaction has committed, which violates atomicity.`,
           ],
-          trigger:
-            "a Rollback overtakes its Prewrite, and a replica is restored from a snapshot between the two",
-          harm: "a transaction that is prewritten after it was reported aborted, so that it half commits or the replicas disagree",
-          fix,
-          mistakes: `A Rollback that arrives after the Prewrite, which this snapshot keeps.`,
-        },
-        {
-          change: `a shard's snapshot keeps only the commands of transactions that have an outcome at that key.`,
-          run: [
-            `Transaction ${ts} prewrites A and its primary, B, and commits B.`,
-            `A's group compacts its log and restarts, without the intent.`,
-            `The Commit finds nothing to commit at A. Half of the transaction is lost, which violates atomicity.`,
+          marks: [
+            `A Rollback that overtakes its Prewrite and is answered Aborted, a restored replica that grants that
+              Prewrite, and then half a commit, or replicas that disagree about the lock.`,
           ],
-          trigger: "a replica is restored from a snapshot that was taken between a Prewrite and its Commit",
-          harm: "a committed transaction that lacks its write to A",
-          fix,
-          mistakes: `Making A the primary, in which case the transaction merely aborts if every replica has lost the
-            intent.`,
+          followUp,
+          mistakes: `A Rollback that arrives after the Prewrite, which this snapshot keeps. A Prewrite that nobody goes
+            on to commit.`,
+        },
+      ],
+      [
+        {
+          change: `A snapshot leaves out each Prewrite that was answered Locked.`,
+          reason: `A shard remembers nothing about such a Prewrite, and its gateway just sends it again. The shard is
+            deterministic, so the other commands rebuild the same state. In contrast, even a Rollback that finds no lock
+            leaves a rollback record.`,
+          mark: `The refused Prewrite leaves nothing in the shard, whereas the Rollback leaves a record.`,
         },
       ],
     );
@@ -104,32 +110,32 @@ const exactlyOnce: ShortAnswerTemplate = {
     const seq = random.between(2, 9);
     const ts = random.between(20, 80);
     return {
-      setting: `In the database of chapter 19, a client has SQL run exactly once by sending any node a Transact, with
-        the client's name and a sequence number, seq. That node submits SQL to its own gateway in messages called
-        Execute. ${ann} sends a payment with seq ${seq} to the node ${a}, hears nothing, and sends it again to the node
-        ${b}. Both nodes are up, and work on it at the same time.`,
+      setting: `The database of chapter 19 executes each Transact request exactly once. A Transact contains SQL
+        statements, the client's name and a sequence number, seq. The node that receives it passes SQL to its own
+        gateway, in messages called Execute. ${ann} sends a payment, as a Transact with seq ${seq}, to the node ${a}. No
+        reply comes, so ${ann} sends the same Transact to the node ${b}. Both nodes now work on it at the same time.`,
       tasks: [
         {
-          ask: `A node sends two Executes for a new Transact. What does each contain, and what makes them one transaction?`,
+          ask: `To carry out the payment, ${a} sends its gateway two Executes. What does each contain? How does the
+            gateway know that they belong to one transaction?`,
           answer: `The first reads ${ann}'s session row. The second has the payment, and writes ${seq} to that row. They
             are the steps of an interactive transaction: the second names the startTs that the first reported.`,
           marks: [`A read of the session, a write of it along with the payment, and one startTs for both.`],
         },
         {
-          ask: `${a} starts at timestamp ${ts}, and ${b} at ${ts + 1}. ${a} commits at ${ts + 2}, just before ${b}'s
-            second Execute. Whatever the payment's SQL is, which command at which key is sure to be refused, and why
-            doesn't ${b}'s gateway just retry?`,
-          answer: `The Prewrite of the session row, which has a version at ${ts + 2}, after ${ts + 1}. A gateway doesn't
+          ask: `${a}'s transaction starts at timestamp ${ts}, and ${b}'s at ${ts + 1}. ${a}'s commits at ${ts + 2}, and
+            then ${b} sends its second Execute. One row is sure to make ${b}'s transaction fail, whatever the payment's
+            SQL is. Which row, and how? Why doesn't ${b}'s gateway retry by itself?`,
+          answer: `The session row. Its Prewrite conflicts with the version at ${ts + 2}. A gateway doesn't
             retry a step that names its startTs, since its application has acted on that snapshot. It reports a
             SerializationFailure.`,
           marks: [`A write conflict on the session row, and no retry because the snapshot has been seen.`],
         },
         {
-          ask: `What does ${ann} finally get from ${b}, in place of the payment's results? If ${b} had lost to another
-            client instead, which value would it carry over to its next attempt, and what for?`,
-          answer: `${b} reads the session again, finds ${seq}, and reports success with null for the results, which the
-            session doesn't keep. It would carry over ${ts + 1}, as the priorityTs, so that the payment keeps its age
-            for wound-wait.`,
+          ask: `${b} then starts a new transaction for the same Transact. Which value does it keep from the failed one,
+            and what is that value for? What does its reply to ${ann} contain?`,
+          answer: `It keeps ${ts + 1} as the priorityTs, so that the payment keeps its age for wound-wait. It reads the
+            session again, finds ${seq}, and reports success with null for the results, which the session doesn't keep.`,
           marks: [`Success without results, and the first startTs as the priority.`],
         },
       ],
