@@ -46,7 +46,8 @@ const manager: ShortAnswerTemplate = {
           marks: [
             `A write that is acknowledged with only two copies, as syncFollowers = 1 allows, and three Fenced replies
               from the other servers.`,
-            `The manager promotes the most up to date of those three, and a holder truncates the write when it follows.`,
+            `The manager promotes the most up to date of those three. Then a holder truncates the write when it follows,
+              or a read at the new leader misses it.`,
           ],
           followUp,
           mistakes: `Calling it safe because three is a majority.`,

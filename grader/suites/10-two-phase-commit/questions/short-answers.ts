@@ -116,8 +116,9 @@ const coordinator: ShortAnswerTemplate = {
               atomicity.`,
           ],
           marks: [
-            `A number that is reused because an undecided transaction leaves no record, and a participant whose old
-              prepare record or vote is then counted for the new transaction.`,
+            `A number that is reused because an undecided transaction leaves no record, and a node that then confuses
+              the two. For example, an old vote counts for the new transaction, or a participant that is in doubt about the
+              old one inquires and is told Commit, or a late Abort for the old one aborts the new one.`,
           ],
           followUp,
           mistakes: `Stopping at the repeated number, without showing what a participant does with it.`,

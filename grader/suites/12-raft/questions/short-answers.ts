@@ -19,7 +19,7 @@ function askForProperty(property: string, step: string): ShortAnswerTask {
     answer: `${property} ${step}`,
     marks: [
       `The property's name and meaning, the argument, and the step. Accept another of Raft's properties if the run
-        violates it.`,
+        violates it, and another step if it fails in the student's run.`,
     ],
   };
 }
@@ -134,8 +134,8 @@ const election: ShortAnswerTemplate = {
       ],
       [
         {
-          change: `A follower that hasn't voted in its term grants a RequestVote of that term, even if it has already
-            heard from the term's leader.`,
+          change: `A follower that hasn't voted in its term gives that term's vote to a candidate whose log is up-to-date
+            enough, even if it has already heard from the term's leader.`,
           reason: `The leader has the votes of a majority, and none of those servers votes again in that term. The rival
             can collect only the rest, which are too few.`,
           mark: `The leader's majority has used up its votes for the term.`,

@@ -57,12 +57,14 @@ const snapshot: ShortAnswerTemplate = {
     const [a, b, c] = draw.nodes;
     const ts = draw.random.between(10, 80);
     const followUp = {
-      ask: `State the condition that chapter 19 sets for any snapshot. Besides the newest rows, which three kinds of
-        state must a shard's snapshot therefore preserve?`,
+      ask: `State the condition that chapter 19 sets for any snapshot. Besides the newest rows, name three kinds of
+        state that a shard's snapshot must therefore preserve.`,
       answer: `A state machine that is restored from it must reply to every future sequence of commands exactly as the
-        original would. That takes the locks with their intents, the old versions, and the rollback records.`,
+        original would. That takes the locks with their intents, the old versions, and the records of rollbacks and
+        commits.`,
       marks: [
-        `The same replies to all future commands, and locks, old versions and rollback records, in any words.`,
+        `The same replies to all future commands, and any three of locks, old versions, rollback records and commit
+          records, in any words.`,
       ],
     };
     return askWhichBreaks(
@@ -95,7 +97,7 @@ const snapshot: ShortAnswerTemplate = {
           reason: `A shard remembers nothing about such a Prewrite, and its gateway just sends it again. The shard is
             deterministic, so the other commands rebuild the same state. In contrast, even a Rollback that finds no lock
             leaves a rollback record.`,
-          mark: `The refused Prewrite leaves nothing in the shard, whereas the Rollback leaves a record.`,
+          mark: `The refused Prewrite leaves nothing in the shard, so replaying the other commands rebuilds the same state.`,
         },
       ],
     );
