@@ -112,7 +112,7 @@ export class LossWarnings {
     }
     if (this.#owedEpoch !== undefined && !possibleLoss) {
       fail(
-        anomalies.silentLoss,
+        anomalies.silentLoss.citing({ type: "Promote", epoch: this.#owedEpoch }),
         `m sent Promote without a quorum in epoch ${this.#owedEpoch}, and hasn't warned the operator since. ${summary}`,
       );
     }
