@@ -204,7 +204,7 @@ describe("Step 4: Unique versions", () => {
         );
         assertThat(
           twin === undefined,
-          anomalies.reusedVersion.of(x),
+          anomalies.reusedVersion.citing({ ...twin }, { ...own, mark: "same version" }).of(x),
           `n6 sent ${formatEntry(own)}, and gave the same version to put ${x} = ${twin?.value}` +
             (values.length === 1 ? " before it crashed" : ", which ran at the same time"),
         );

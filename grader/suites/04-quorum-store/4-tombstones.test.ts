@@ -83,7 +83,7 @@ describe("Step 2: Reach every replica", () => {
     n1.run(["n2"], operationMs);
     assertThat(
       n1.listSent("PurgeTombstone").length === 0,
-      anomalies.prematurePurge.of(x, "n3"),
+      anomalies.prematurePurge.citing({ type: "PurgeTombstone", mark: "too early" }).of(x, "n3"),
       `n1 sent PurgeTombstone for ${x}, but n3 hasn't acknowledged that tombstone, and may still have the value`,
     );
     n1.run(["n2", "n3"], 2 * operationMs);
@@ -118,7 +118,7 @@ describe("Step 3: The grace period", () => {
       count > 0 && deleted === null,
       anomalies.missingPurge.of(deletedKey),
       "graceMs is 0, and every replica acknowledges every write. " +
-        `Expected delete ${deletedKey} to end in an immediate purge, but n1 sent n3 ${count} ` +
+        `Expected delete ${deletedKey} to end in an immediate purge, but n1 sent n3 ${count || "no"} ` +
         `PurgeTombstone messages and has ${formatRow(deleted)}. Only null disables purging`,
     );
   });

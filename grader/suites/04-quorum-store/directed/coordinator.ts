@@ -293,7 +293,9 @@ export function checkTimeouts(work: Exercise): void {
     const late = n6.allSent.slice(sentCount).find(({ to }) => to !== n6.self);
     assertThat(
       late === undefined,
-      anomalies.lateMessage.of(x),
+      anomalies.lateMessage
+        .citing({ ...late?.message, receiver: late?.to ?? "", isLast: true, mark: "after the timeout" })
+        .of(x),
       `${situation}. Expected nothing more after the timeout, got a ${late?.message.type} to ${late?.to}`,
     );
   }

@@ -172,7 +172,9 @@ export function checkNoRollback(work: Exercise): void {
   const after = n1.readRow(x);
   assertThat(
     before?.value !== "v1" || rowsEqual(after, before),
-    anomalies.regressedReplica.of(x),
+    anomalies.regressedReplica
+      .citing({ type: "Put", receiver: "n1" }, { type: "ReplicaReadReply", receiver: "p", row: before })
+      .of(x),
     `n1 answered a ReplicaRead of ${x} with ${formatRow(before)}, and then the Put that wrote it timed out. ` +
       `Expected n1 to keep that row, got ${formatRow(after)}`,
   );

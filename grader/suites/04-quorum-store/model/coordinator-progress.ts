@@ -1,6 +1,6 @@
 import { fail } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
-import type { Row, Version } from "#protocol/04-quorum-store";
+import type { Request, Row, Version } from "#protocol/04-quorum-store";
 import { anomalies } from "../rules.ts";
 import { formatEntry, formatRow, isNewerThan, isOlder, versionsEqual } from "../scenarios/rows.ts";
 import type { LocalStore } from "./local-store.ts";
@@ -79,9 +79,9 @@ export class ProgressRules {
     return nowMs - lastMs > this.#setup.config.retryMs + slackMs;
   }
 
-  #failToRetry(situation: string, message: string, peer: NodeId, silentMs: number): never {
+  #failToRetry(situation: string, message: string, peer: NodeId, silentMs: number, request?: Request): never {
     fail(
-      anomalies.missingRetry.of(peer),
+      anomalies.missingRetry.citing(...(request ? [{ ...request, isLast: true } as const] : [])).of(peer),
       `${situation}. Expected ${message} to ${peer} every ${this.#setup.config.retryMs} ms, got none for ${silentMs} ms`,
     );
   }
@@ -118,6 +118,7 @@ export class ProgressRules {
         "a ReplicaRead",
         peer,
         nowMs - findLastMs(peer),
+        operation.request,
       );
     }
     if (!config.sloppy || !this.#isOverdue(startMs + config.retryMs, nowMs)) return;
@@ -151,7 +152,7 @@ export class ProgressRules {
       const lastMs = Math.max(get.startMs, sent.findLast(({ to }) => to === peer)?.atMs ?? 0);
       if (!this.#isOverdue(lastMs, nowMs)) continue;
       const situation = `${this.#log.describeResponses(get)}. The Get hasn't replied`;
-      this.#failToRetry(situation, "a write-back", peer, nowMs - lastMs);
+      this.#failToRetry(situation, "a write-back", peer, nowMs - lastMs, get.request);
     }
   }
 

@@ -133,7 +133,7 @@ export class HintStore {
     if (held.symptom.kind === symptom.kind) return;
     const { text } = symptom.kind === "hiddenHint" ? symptom : held.symptom;
     fail(
-      anomalies.lostHint.of(hint.key, hint.intendedReplica),
+      anomalies.lostHint.citing({ ...hint }).of(hint.key, hint.intendedReplica),
       `${text}. It has also stopped handing that hint off`,
     );
   }
@@ -166,5 +166,5 @@ function describeHint(hint: Hint): string {
 }
 
 function report(hint: Hint, { kind, text }: Symptom): never {
-  fail(anomalies[kind].of(hint.key, hint.intendedReplica), text);
+  fail(anomalies[kind].citing({ ...hint }).of(hint.key, hint.intendedReplica), text);
 }
