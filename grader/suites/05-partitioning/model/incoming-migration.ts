@@ -47,7 +47,8 @@ export class IncomingMigration extends MigrationModel {
   override onDeliver(message: MigrationMessage): void {
     const { shard } = this.setting;
     if (message.type === "Activate" && !this.deliveredTypes.has("Activate")) shard.phase = "activating";
-    if (this.delivered.size === 0) shard.absence = `it hadn't received the Activate of ${this.name}`;
+    if (this.delivered.size === 0)
+      shard.absence = { text: `it hadn't received the Activate of ${this.name}` };
     super.onDeliver(message);
     if (message.type === "Handover") this.expectReply("Handover", "HandoverOk");
     if (message.type === "Activate") this.expectReply("Activate", "ActivateOk");

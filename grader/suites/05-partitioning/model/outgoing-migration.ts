@@ -92,7 +92,7 @@ export class OutgoingMigration extends MigrationModel {
     if (message.type !== "Rows" && message.type !== "Handover") return;
     if (node.nowMs > this.#droppedMs + maxLagMs)
       fail(
-        anomalies.revivedMigration.of(this.id.shard),
+        anomalies.revivedMigration.citing({ type: "DropOk", ...this.id }).of(this.id.shard),
         `n1 sent ${message.type} for ${this.name}, after it had sent DropOk for it`,
       );
     if (message.type === "Rows") this.#checkRows(message);

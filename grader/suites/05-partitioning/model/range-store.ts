@@ -214,7 +214,9 @@ export class RangeStoreModel implements ObjectModel {
     this.#scan({ from: null, to: null });
     for (const key of this.#keys) this.#get(key);
     this.#checkShards("");
-    if (this.#features.hasMerges) this.#mergeAll();
+    if (!this.#features.hasMerges) return;
+    this.#merge("no such shard");
+    this.#mergeAll();
   }
 
   /** Merges the shards from left to right, and empties every other one first, since random merges seldom meet one. */

@@ -1,5 +1,5 @@
 import { fail, type NodeDriver } from "#engine/testkit/index.ts";
-import type { NodeId } from "#lib/sim";
+import type { MessageCitation, NodeId } from "#lib/sim";
 import { formatComparison, formatValue } from "#lib/trace";
 import type { Row, ServerMessage, Session, ShardId, WrongShard } from "#protocol/05-partitioning";
 import { anomalies } from "../rules.ts";
@@ -17,7 +17,7 @@ export class ShardModel {
   readonly latestWrites = new Map<NodeId, ClientCall>();
   phase: Phase;
   /** Says why n1 doesn't serve the shard, while it is away. */
-  absence = "it has never owned that shard";
+  absence: { text: string; citations?: MessageCitation[] } = { text: "it has never owned that shard" };
   /** Whether another server is serving the shard. */
   isServedElsewhere: boolean;
   /** The rows on the other server. */
@@ -105,8 +105,8 @@ export class ShardModel {
     const isRepeat = call.op !== "get" && !call.isOpen && (isSuperseded || call.result === value);
     if (this.phase === "away" && !isRepeat && (!hasCredit || call.isOpen)) {
       fail(
-        anomalies.secondOwner.of(this.id, call.key, call.client),
-        `n1 served ${describeCall(call)} in ${this.id}, although ${this.absence}. Expected WrongShard, got Done`,
+        anomalies.secondOwner.citing(...(this.absence.citations ?? [])).of(this.id, call.key, call.client),
+        `n1 served ${describeCall(call)} in ${this.id}, although ${this.absence.text}. Expected WrongShard, got Done`,
       );
     }
     if (later && !hasCredit && this.#node.gradesMinorRules) {
@@ -201,7 +201,7 @@ export class ShardModel {
     }
     this.remoteRows = new Map(rows);
     this.phase = "away";
-    this.absence = "it had sent the Handover";
+    this.absence = { text: "it had sent the Handover", citations: this.#node.citeLatest() };
   }
 
   /** Checks that no key, value or client that belongs only to this shard is left on n1's disk. */
