@@ -4,6 +4,7 @@ import {
   checkNode,
   checkNodeRun,
   createMany,
+  fail,
   fuzz,
   LargeRun,
   largeCount,
@@ -11,6 +12,7 @@ import {
   vary,
 } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
+import { formatValue } from "#lib/trace";
 import type { Exercise, IndexMessage } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
 import { type IndexerFeatures, IndexerModel } from "./model/indexer.ts";
@@ -33,6 +35,19 @@ function checkIndexerRun(script: (model: IndexerModel) => void, gradesMinorRules
     node.gradesMinorRules = gradesMinorRules;
     return new IndexerModel(exercise, random, node, { faults: true });
   }, script);
+}
+
+/** Checks that a Find returned each of many users once. The lists are too long to print, so this names one difference. */
+function assertAllFound(found: readonly string[], users: readonly string[], email: string): void {
+  const unmatched = new Set(users);
+  const extra = found.findIndex((user) => !unmatched.delete(user));
+  if (extra < 0 && unmatched.size === 0) return;
+  const [missing] = unmatched;
+  fail(
+    anomalies.wrongLookup.of(email, missing ?? found[extra]),
+    `${users.length} users have the email ${email}. Expected a Find to return each of them once, got ${found.length} users, ` +
+      (missing === undefined ? `with an extra ${formatValue(found[extra])}` : `and ${missing} is missing`),
+  );
 }
 
 const everything = { saves: true, finds: true, rivals: true, faults: true };
@@ -105,12 +120,7 @@ describe("The whole part", () => {
     n1.deliver(app, { type: "Find", seq: largeCount, email });
     loseRequests(largeCount * retryMs);
     const [found] = complete([largeCount], "Found", `a Find ${outage}`);
-    assertEqual(
-      found?.users.toSorted(),
-      users.toSorted(),
-      anomalies.wrongLookup.of(email),
-      `the ${largeCount} users with the email ${email}`,
-    );
+    assertAllFound(found?.users ?? [], users, email);
     conflictCount = largeCount;
     n1.deliver(app, { type: "Save", seq: largeCount + 1, user: vary("ann"), email });
     loseRequests(largeCount * retryMs);

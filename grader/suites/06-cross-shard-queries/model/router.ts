@@ -213,8 +213,12 @@ export class RouterModel implements NodeModel<RouterMessage> {
         `r1 sent QueryResult for query ${request.seq} without a reply from ${missing.join(", ")}`,
       );
     const wrongResult = findWrongResult(this.#data.rows, request.query, rows);
+    const aliases = request.query.aggregates?.map(({ as }) => as) ?? [];
     if (wrongResult)
-      fail(anomalies.wrongResult.of(request.seq), `${wrongResult}, in r1's reply to query ${request.seq}`);
+      fail(
+        anomalies.wrongResult.of(request.seq, ...aliases),
+        `${wrongResult}, in r1's reply to query ${request.seq}`,
+      );
   }
 
   #onFailure({ request, replyTimes, startMs }: QueryRecord, missing: readonly NodeId[]): void {
