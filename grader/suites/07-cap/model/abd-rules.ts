@@ -80,8 +80,9 @@ export class AbdRules {
       const { hasNewOpId, endedOpId, startMs } = operation;
       if (hasNewOpId || endedOpId === undefined || nowMs < startMs + maxBatchMs) continue;
       const isFromCrash = this.#opIds.get(endedOpId)?.some(({ state }) => state === "lost in a crash");
+      const query = { type: "ReplicaRead", sender: "n1", opId: endedOpId };
       fail(
-        anomalies.reusedOpId.of("n1", endedOpId),
+        anomalies.reusedOpId.citing(query, { ...query, isLast: true }).of("n1", endedOpId),
         `for its ${describe(operation)}, n1 sent a ReplicaRead with opId ${formatValue(endedOpId)}, ` +
           `whose request ${isFromCrash ? "was before a crash" : "has ended"}. ` +
           "A delayed reply to it could count toward the new one",
@@ -105,7 +106,7 @@ export class AbdRules {
     if (known) {
       const anomaly = version.node === "n1" ? anomalies.reusedVersion : anomalies.tornWrite;
       fail(
-        anomaly.of("n1", name),
+        anomaly.citing({ version, value: known.value }).of("n1"),
         `n1 sent ${formatValue(value)} under version ${name}, which belongs to ${formatValue(known.value)}`,
       );
     }
