@@ -67,10 +67,16 @@ describe("Step 2: Retries and deadlines", () => {
       ),
     );
     const failedId = ids.find((id) => outcomes.get(id) !== "ok");
+    const key = vary(`k${failedId}`);
+    const [opId] = gateway.sent.flatMap(({ message }) =>
+      (message.type === "Get" || message.type === "Put") && message.key === key ? message.opId : [],
+    );
     assertThat(
       failedId === undefined,
-      anomalies.stalledRequest.of("g1"),
-      `g1 received ${ids.length} requests at once, and the replicas answered every Get and Put. ` +
+      anomalies.stalledRequest
+        .citing({ id: failedId }, { opId, sender: "g1" }, { opId, receiver: "g1" })
+        .of("g1", key),
+      `g1 received ${ids.length} requests at once, and the replicas answered every message that it sent them. ` +
         `Expected request ${failedId} to end with "ok", got ${outcomes.get(failedId ?? 0) ?? "no Reply"}`,
     );
   });

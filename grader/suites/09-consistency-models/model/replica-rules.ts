@@ -181,7 +181,7 @@ export class ReplicaRules {
     );
     if (earlier)
       fail(
-        anomalies.lowTimestamp.of(key),
+        anomalies.lowTimestamp.citing(...[earlier, known].map(({ key, value }) => ({ key, value }))).of(key),
         `${self} had delivered post ${formatPost(earlier)} when it created ${formatPost(known)}. Expected a higher lamport, got ${lamport}`,
       );
     const past = { ...this.posts.close(join(deps, { [self]: id.seq - 1 })), [self]: id.seq };
