@@ -148,15 +148,17 @@ export class Ledger {
       );
     txn.mayHaveVotedNo ||= this.#hasReasonToVoteNo(txn);
     if (txn.mayHaveVotedNo) return;
-    const sharers = this.#listSharers(txn);
+    const recent = this.#listSharers(txn).slice(-3);
     const balances = txn.work.slice(0, 4).map(({ account }) => this.#describeBalance(account));
-    const histories = sharers.slice(-3).map((other) => {
+    const histories = recent.map((other) => {
       const ending = other.hasReceivedCommit ? "committed" : other.firstYes ? "aborted" : "got no yes vote";
       return `${other.id} ${ending}`;
     });
     const history = histories.length > 0 ? ` (${histories.join(", ")})` : "";
     fail(
-      anomalies.needlessNoVote.of(txn.id),
+      anomalies.needlessNoVote
+        .citing(...recent.map(({ id }) => ({ id, receiver: "p1", isLast: true }) as const))
+        .of(txn.id),
       `p1 voted no on ${txn.describe()}, although it can do that work: ${balances.join(", ") || "the work is empty"}, ` +
         `and no undecided transaction uses the same accounts${history}. Expected a yes vote`,
     );
