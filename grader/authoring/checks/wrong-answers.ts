@@ -11,7 +11,7 @@ import { projectRoot } from "#engine/course/paths.ts";
 import { Grader } from "#engine/runner/grader.ts";
 import { defaultSeed } from "#engine/testkit/context/settings.ts";
 import { listVariants, type Variant } from "#engine/variants/variants.ts";
-import { catchWrongAnswer, checkFailureHints, type VariantResult } from "../check-variant.ts";
+import { catchWrongAnswer, checkFailureHints, checkVariant, type VariantResult } from "../check-variant.ts";
 import { readFailingTests } from "../failing-tests.ts";
 
 const coreChapters = await listCoreChapters(projectRoot);
@@ -53,7 +53,9 @@ export function testWrongAnswers(parity: 0 | 1): void {
       // The full run takes the tests in order, so that the hints are compared with the failure that a learner sees first.
       const remembered = tier === "full" ? undefined : failingTests.get(variant.name);
       const result = await expectCaught(grader, variant, defaultSeed, remembered, tier === "full");
-      results.push(result);
+      // A short run can get past the test that stops a learner, and then its hint is that of another step.
+      const isUsualTest = tier !== "full" || result.failedTest === failingTests.get(variant.name);
+      results.push(isUsualTest ? result : await checkVariant(grader, variant, defaultSeed));
       expect(result.missingEvidence ?? [], result.message).toEqual([]);
       const otherSeed = inject("baseSeed") + 1 + (wrongAnswers.indexOf(variant) % 2);
       if (tier === "full") await expectCaught(grader, variant, otherSeed, result.failedTest);
