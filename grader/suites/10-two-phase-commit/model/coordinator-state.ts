@@ -43,7 +43,18 @@ export function collectResults({ exchanges }: CoordinatorTransaction): { [partic
   return Object.fromEntries([...exchanges].map(([peer, { yes }]) => [peer, yes?.result ?? null]));
 }
 
+const maxListedVoters = 5;
+
+/** Returns one participant whose yes vote is missing, if there are too many of them to list. */
+export function findExampleVoter(txn: CoordinatorTransaction): NodeId | undefined {
+  const missing = listPeers(txn, ({ yes }) => !yes);
+  return missing.length > maxListedVoters ? missing[0] : undefined;
+}
+
 export function describeVotes(txn: CoordinatorTransaction): string {
   const missing = listPeers(txn, ({ yes }) => !yes);
+  const example = findExampleVoter(txn);
+  if (example)
+    return `${txn.id} has no yes vote from ${missing.length} of its ${txn.exchanges.size} participants, such as ${example}`;
   return `${txn.id} has ${missing.length > 0 ? `no yes vote from ${missing.join(", ")}` : "all its votes"}`;
 }
