@@ -80,11 +80,17 @@ export class FollowerProgress {
     this.#idleRequestCount = 0;
   }
 
-  #expectRequest(withinMs: number, cause: string, index = 0): void {
+  #expectRequest(withinMs: number, cause: string, index = 0, earlier: readonly MessageCitation[] = []): void {
     if (!this.#state.setup.gradesFlowControl) return;
     const sinceMs = this.#state.node.nowMs;
     if (!this.#due || sinceMs + withinMs < this.#due.sinceMs + this.#due.withinMs)
-      this.#due = { sinceMs, withinMs, cause, citations: this.#state.node.citeLatest(), index };
+      this.#due = {
+        sinceMs,
+        withinMs,
+        cause,
+        citations: [...earlier, ...this.#state.node.citeLatest()],
+        index,
+      };
   }
 
   onNewEntry(index: number): void {
@@ -138,8 +144,10 @@ export class FollowerProgress {
     this.#wasRejected = true;
     if (last?.type !== "AppendEntries") return true;
     const { prevLogIndex } = last;
-    if (hintIndex < prevLogIndex && prevLogIndex > this.maxMatch)
-      this.#expectRequest(0, `${this.#id} rejected prevLogIndex ${prevLogIndex} with hintIndex ${hintIndex}`);
+    if (hintIndex < prevLogIndex && prevLogIndex > this.maxMatch) {
+      const cause = `${this.#id} rejected prevLogIndex ${prevLogIndex} with hintIndex ${hintIndex}`;
+      this.#expectRequest(0, cause, 0, [{ receiver: this.#id, prevLogIndex, isLast: true }]);
+    }
     return prevLogIndex > (this.minMatch ?? 0);
   }
 
