@@ -102,8 +102,12 @@ export class ReadContract {
       0,
       () => this.#log.reads.findLast(isPending) !== undefined || !waiting.some(isWaiting),
       () => {
-        const { client, seq } = waiting.find(isWaiting)!.exchange.command;
-        return anomalies.stuckRead.citing({ type: "Request", client, seq }).of(self);
+        const { exchange } = waiting.find(isWaiting)!;
+        const { client, seq } = exchange.command;
+        const read = this.#log.reads[this.#arrivals.get(exchange)!.readCount];
+        return anomalies.stuckRead
+          .citing({ type: "Request", client, seq }, ...(read ? citeRead(read) : []))
+          .of(self);
       },
       () =>
         `n1 leads term ${view.current.term}, has no unconfirmed ReadIndex, ` +
@@ -138,7 +142,7 @@ export class ReadContract {
           ? `. n1 had just been paused for ${this.#lastPause.pauseMs} ms, and no timer fires during a pause`
           : "";
       reject(
-        anomalies.expiredLease,
+        anomalies.expiredLease.citing(...citeRead(lease)),
         `, which arrived ${atMs - lease.sentMs} ms after the latest confirmed ReadIndex was sent. ` +
           `With leaseMs = ${leaseMs} and driftPerMille = ${driftPerMille}, ` +
           `expected the lease to end after ${this.usableMs} ms${pause}`,
@@ -164,4 +168,9 @@ export class ReadContract {
       ` with the log applied up to index ${view.applied.index}. Expected ${expected}, got ${formatValue(result)}`,
     );
   }
+}
+
+/** Cites a ReadIndex and its confirmation. A server may reuse the ID after a restart. */
+function citeRead({ read }: ReadRequest) {
+  return ["ReadIndex", "ReadState"].map((type) => ({ type, read, isLast: true }) as const);
 }

@@ -170,7 +170,7 @@ export class RequestContract {
     if (op === "get" && later.some((value) => isEqual(value, result))) return;
     const before = state.read(key, records[records.indexOf(record) - 1]?.revision ?? 0);
     fail(
-      anomalies.wrongResult.of(client, key),
+      anomalies.wrongResult.of(client, key, typeof before === "string" ? before : undefined),
       `${describeCommand(command)} committed at index ${record.index}, when ${formatValue(key)} was ` +
         `${formatValue(before)}. Expected n1 to reply ${formatComparison(result, record.result)}`,
     );

@@ -181,7 +181,10 @@ export class ShardContract {
     const leaked =
       message.type === "Handover" && this.#findValue(message.state, (shard) => shard !== move.shard);
     if (leaked)
-      reject(anomalies.oversizedHandover, `It contains ${leaked}. Expected only the shard that is moving`);
+      reject(
+        anomalies.oversizedHandover,
+        `It contains ${leaked.text}. Expected only the shard that is moving`,
+      );
   }
 
   /** Checks that a group's snapshot has no values of the shards that it has dropped. */
@@ -194,13 +197,15 @@ export class ShardContract {
     const kept = this.#findValue(group.takeSnapshot().state, isGone);
     if (kept)
       fail(
-        anomalies.leftoverShard.of(group.self),
-        `${group.self}'s snapshot contains ${kept}. Expected the Drop to have deleted that shard's values`,
+        anomalies.leftoverShard
+          .citing({ key: kept.key, value: kept.value })
+          .of(group.self, String(kept.value)),
+        `${group.self}'s snapshot contains ${kept.text}. Expected the Drop to have deleted that shard's values`,
       );
   }
 
-  /** Describes a current value that is in one of these shards and occurs in `state`, if that cost is graded. */
-  #findValue(state: Json, isForbidden: (shard: number) => boolean): string | undefined {
+  /** Finds a current value that is in one of these shards and occurs in `state`, if that cost is graded. */
+  #findValue(state: Json, isForbidden: (shard: number) => boolean) {
     if (!this.#gradesMinorRules) return undefined;
     const candidates = this.state.changes.filter(
       ({ key, value }) => this.unread.has(value) && isForbidden(shardOf(key)),
@@ -209,10 +214,13 @@ export class ShardContract {
     const found = candidates.find(
       ({ key, value }) => text.includes(value as string) && this.state.read(key) === value,
     );
-    return (
-      found &&
-      `${formatValue(found.value)}, the value of ${formatValue(found.key)} in shard ${shardOf(found.key)}`
-    );
+    if (!found) return undefined;
+    const { key, value } = found;
+    return {
+      key,
+      value,
+      text: `${formatValue(value)}, the value of ${formatValue(key)} in shard ${shardOf(key)}`,
+    };
   }
 }
 
