@@ -63,7 +63,7 @@ const nonClaims = [
   /\bIn this run, .*/s,
   /\bexpected\b.*?(?=, got\b|, but\b|\. |$)/gis,
   /\bno \w+ has \w+ \w+/g,
-  /\b(no|without|instead of) (an? |new |further )?[\w-]+( (from|to|for) [\w-]+)?/g,
+  /\b(no|without|instead of) (an? |new |further |unconfirmed )?[\w-]+( (from|to|for) [\w-]+)?/g,
 ];
 
 function keepClaims(message: string): string {
