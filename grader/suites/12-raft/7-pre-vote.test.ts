@@ -7,6 +7,7 @@ import {
   changeRoles,
   checkServerRun,
   collectVotes,
+  hearFromSimilarIds,
   hearFromSome,
   hearOnlyStaleReplies,
 } from "./directed/server.ts";
@@ -81,6 +82,12 @@ describe("Step 2: CheckQuorum", () => {
       basics.keepBareQuorum,
       basics.keepQuorumByRejections,
     ]);
+    checkServerRun(
+      work,
+      { through: "preVote", config: { members: fiveMembers }, hasConfusableIds: true },
+      2,
+      hearFromSimilarIds,
+    );
   });
 });
 

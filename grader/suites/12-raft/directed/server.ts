@@ -298,6 +298,19 @@ export function hearFromSome(model: RaftServerModel): void {
   }
 }
 
+/** Lets a bare majority of five answer the leader. With confusable IDs, n20 answers first, and then n2. */
+export function hearFromSimilarIds({ actions, state }: RaftServerModel): void {
+  const { node, config, setup } = state;
+  actions.becomeLeader();
+  actions.pause();
+  const term = state.sentTerm;
+  const reply = { type: "AppendEntriesReply", term, success: false, matchIndex: 0, hintIndex: 0 } as const;
+  for (let round = 0; round < 5; round++) {
+    for (const id of ["n4", "n3"]) node.deliver(setup.getId(id), reply);
+    node.runOutage(Math.floor(0.7 * config.electionMaxMs));
+  }
+}
+
 /** Sends the leader nothing but replies from an earlier term, for several election timeouts. */
 export function hearOnlyStaleReplies({ actions, state }: RaftServerModel): void {
   const { node, config } = state;

@@ -49,6 +49,8 @@ export interface RaftModelOptions {
   readonly snapshotData?: Json;
   /** Gives the state machine a different state after every entry, instead of drawing a few. */
   readonly hasDistinctStates?: boolean;
+  /** Gives the other servers IDs that are prefixes of each other in every run, instead of in some. */
+  readonly hasConfusableIds?: boolean;
 }
 
 /** The parameters of one run. */
@@ -102,7 +104,7 @@ export function createDistinctValue(prefix: string, number: number): Json {
 export function drawSetup(random: Choices, options: RaftModelOptions): RaftSetup {
   const flags = features.map((feature) => [feature, includesFeature(options.through, feature)]);
   const has = Object.fromEntries(flags) as RaftSetup["has"];
-  const isConfusable = random.isComplicated();
+  const isConfusable = options.hasConfusableIds || random.isComplicated();
   const size = options.config?.members?.length || random.pick([3, 3, 3, 5, 5, 4, 4, 2, 2, 1, 7]);
   const drawnIds = options.config?.members ? confusableIds : random.shuffle(confusableIds);
   const ids = isConfusable ? drawnIds : plainIds;
