@@ -95,7 +95,12 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
       `${situation} Then col received ${toSql(query)} with minPosition = 0: expected Rows, got no reply`,
     );
     const mismatch = this.log.findMismatch("col", query, reply);
-    assertThat(mismatch === undefined, anomalies.wrongRows.of("col"), `${situation} Then ${mismatch}`);
+    const subjects = mismatch === undefined ? [] : this.log.listSubjects(query, reply);
+    assertThat(
+      mismatch === undefined,
+      anomalies.wrongRows.of("col", ...subjects),
+      `${situation} Then ${mismatch}`,
+    );
     return reply.position;
   }
 

@@ -61,8 +61,10 @@ export class RowStoreLog {
   listSubjects(query: Query, { position, rows }: PositionedRows): string[] {
     const expected = this.runQuery(query, position);
     const actual: readonly Row[] = Array.isArray(rows) ? rows : [];
-    const findExtra = (some: readonly Row[], others: readonly Row[]) =>
-      some.find((row) => !others.some((other) => canonical(other) === canonical(row)));
+    const findExtra = (some: readonly Row[], others: readonly Row[]) => {
+      const texts = new Set(others.map((other) => canonical(other)));
+      return some.find((row) => !texts.has(canonical(row)));
+    };
     const row = findExtra(expected, actual) ?? findExtra(actual, expected);
     const filteredColumns = query.where?.map((condition) => condition.column) ?? [];
     return typeof row?.id === "string" ? [row.id, ...filteredColumns] : filteredColumns;
