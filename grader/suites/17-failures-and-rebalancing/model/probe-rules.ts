@@ -3,7 +3,6 @@ import type { Anomaly, NodeId } from "#lib/sim";
 import type { MemberConfig, MemberMessage, PingReq } from "#protocol/17-failures-and-rebalancing";
 import { anomalies } from "../rules.ts";
 import { type GossipRules, slackMs } from "./gossip-rules.ts";
-import { formatNodes } from "./updates.ts";
 import { UsedSeqs } from "./used-seqs.ts";
 
 /** One protocol period, as seen from outside the member. */
@@ -93,11 +92,12 @@ export class ProbeRules {
   #onProbe(target: NodeId, seq: number): void {
     const { periodMs, ackTimeoutMs, indirectChecks, localHealth } = this.#config;
     const round = this.probes.slice(this.probes.length - (this.probes.length % this.#peerIds.length));
-    if (this.#isFresh && round.some((earlier) => earlier.target === target))
+    const first = round.find((earlier) => earlier.target === target);
+    if (this.#isFresh && first)
       fail(
-        anomalies.repeatedTarget.of(target),
-        `${this.#self} has probed ${formatNodes(round.map((earlier) => earlier.target))} in this round, ` +
-          `and now probes ${target} again. Expected each of ${formatNodes(this.#peerIds)} once per round`,
+        anomalies.repeatedTarget.citing({ type: "Ping", seq: first.seq }).of(target),
+        `${this.#self} has probed ${round.length} of its ${this.#peerIds.length} peers in this round, ` +
+          `and now probes ${target} again. Expected it to probe each peer once per round`,
       );
     const probe: ProbeRecord = { seq, target, sentMs: this.#node.nowMs, relays: [], checks: new Map() };
     this.probes.push(probe);
