@@ -25,6 +25,7 @@ test.each([
   "Repeat: r1 sent n10 Request seq = 2, key = k10 again",
   "Stall: r1 has no map. Expected a GetMap, got none",
   "Stall: r1 sent no GetMap",
+  "Stall: r1 never sent that node a GetMap",
   "Stall: r1 has no unconfirmed GetMap",
   "Stall: no router has sent GetMap",
   "Stall: r1 never got a MapReply",

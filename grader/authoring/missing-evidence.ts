@@ -62,6 +62,7 @@ const nonClaims = [
   // The summary of a directed run, whose purpose is to stand in for the omitted events.
   /\bIn this run, .*/s,
   /\bexpected\b.*?(?=, got\b|, but\b|\. |$)/gis,
+  /(?<=\bnever sent (\w+ ){0,2})an? \w+/g,
   /\bno \w+ has \w+ \w+/g,
   /\b(no|without|instead of) (an? |new |further |unconfirmed )?[\w-]+( (from|to|for) [\w-]+)?/g,
 ];
