@@ -240,9 +240,12 @@ export class GatewayContract {
   }
 
   /** Describes something that the gateway still has to do, if there is anything. */
-  findUnfinishedWork(): string | undefined {
+  findUnfinishedWork(): { text: string; lock?: { startTs: number; key: string } } | undefined {
     const [txn] = this.active;
-    if (txn) return `${txn.requestId} is unacknowledged after ${pluralize(txn.attempts.length, "attempt")}`;
+    if (txn)
+      return {
+        text: `${txn.requestId} is unacknowledged after ${pluralize(txn.attempts.length, "attempt")}`,
+      };
     for (const attempt of this.txns.flatMap(({ attempts }) => attempts)) {
       const hasCommitted = this.#peers.getOutcome(attempt.startTs)?.type === "Committed";
       const type = hasCommitted ? "Commit" : "Rollback";
@@ -250,7 +253,10 @@ export class GatewayContract {
         (each) => !attempt.sent[type].has(each) && !attempt.done[type].has(each),
       );
       if (key !== undefined)
-        return `${attempt.name} locked ${key} and ${hasCommitted ? "committed" : "failed"}, but g1 never sent that key a ${type}`;
+        return {
+          text: `${attempt.name} locked ${key} and ${hasCommitted ? "committed" : "failed"}, but g1 never sent that key a ${type}`,
+          lock: { startTs: attempt.startTs, key },
+        };
     }
     return undefined;
   }

@@ -314,6 +314,9 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
     this.node.runHealthy(limitMs, () => this.contract.findUnfinishedWork() === undefined);
     const work = this.contract.findUnfinishedWork();
     if (work)
-      fail(anomalies.unfinishedTransaction, `the network has been reliable for ${limitMs} ms, and ${work}`);
+      fail(
+        anomalies.unfinishedTransaction.citing(...(work.lock ? [{ type: "Prewritten", ...work.lock }] : [])),
+        `the network has been reliable for ${limitMs} ms, and ${work.text}`,
+      );
   }
 }
