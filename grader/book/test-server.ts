@@ -71,6 +71,8 @@ export async function buildBook(): Promise<string> {
   const resultFile = join(inject("sharedFolder"), "book.json");
   const isFirst = mkdirSync(join(inject("sharedFolder"), "book.lock"), { recursive: true }) !== undefined;
   if (isFirst) {
+    // If this file times out during the build, the state folder will be that of the next file in this process.
+    const output = statePath(projectRoot, "book");
     const result = await readOutput(
       process.execPath,
       ["grader/cli.mjs", "class", "book", "--url=https://example.com/course"],
@@ -79,7 +81,6 @@ export async function buildBook(): Promise<string> {
       (stdout) => ({ stdout }),
       (error) => ({ error: String(error) }),
     );
-    const output = statePath(projectRoot, "book");
     if (existsSync(output)) renameSync(output, getBuiltBookFolder());
     writeFileAtomic(resultFile, JSON.stringify(result));
   }
