@@ -1,5 +1,6 @@
 import { describe, test } from "vitest";
 import { assertEqual, assertThat, fail, fuzz, largeCount, vary, varyNumber } from "#engine/testkit/index.ts";
+import type { MessageCitation } from "#lib/sim";
 import { pluralize } from "#lib/text";
 import type { Row } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
@@ -42,6 +43,19 @@ function runBackfill(harness: GatewayHarness): SentRequest[] {
   );
 }
 
+/** Cites the first two requests that copied the same row, or else the last request of each type. */
+function citeRepeatedCopy(sent: readonly SentRequest[]): MessageCitation[] {
+  const copies = new Map<string, MessageCitation>();
+  for (const { request } of sent) {
+    if (request.type !== "PutIfNewer") continue;
+    const citation = { type: request.type, id: request.id };
+    const first = copies.get(request.row.key);
+    if (first) return [first, citation];
+    copies.set(request.row.key, citation);
+  }
+  return ["Scan", "PutIfNewer"].map((type) => ({ type, isLast: true }));
+}
+
 describe("Step 1: Copying the rows", () => {
   test("every row is copied unchanged", () => {
     for (const count of [...smallCounts, largeCount]) {
@@ -57,12 +71,16 @@ describe("Step 1: Copying the rows", () => {
         `g1 copied ${copied.length} of ${pluralize(count, "row")}, and missed the ` +
           `${missing?.value === null ? "tombstone" : "row"} with key ${JSON.stringify(missing?.key)}`,
       );
-      assertEqual(
-        sortByKey(copied),
-        sortByKey(rows),
-        anomalies.alteredRow,
-        "the new store's rows after the backfill",
-      );
+      const originals = new Map(rows.map((row) => [row.key, row]));
+      for (const row of sortByKey(copied))
+        assertEqual(
+          row,
+          originals.get(row.key),
+          anomalies.alteredRow
+            .citing({ sender: config.old, key: row.key }, { receiver: config.new, key: row.key })
+            .of(row.key),
+          `the new store's row with key ${JSON.stringify(row.key)} after the backfill`,
+        );
     }
   });
 
@@ -85,11 +103,12 @@ describe("Step 2: Repeating a backfill", () => {
 describe("Costs and conventions", () => {
   test("a backfill copies each row once, however often its step is retransmitted", () => {
     for (const count of [...smallCounts, 95]) {
-      const { length } = runBackfill(new GatewayHarness(work, createRows(count)));
+      const sent = runBackfill(new GatewayHarness(work, createRows(count)));
+      const { length } = sent;
       const maxRequests = count + Math.ceil(count / 10) + 1;
       assertThat(
         length <= maxRequests,
-        anomalies.extraRequest.of("g1"),
+        anomalies.extraRequest.citing(...citeRepeatedCopy(sent)).of("g1"),
         `the budget for ${pluralize(count, "row")} is one PutIfNewer per row, one Scan per page, ` +
           `and one extra Scan. Expected at most ${maxRequests} requests, got ${length}`,
       );
