@@ -1,15 +1,16 @@
-import type { NodeId } from "#lib/sim";
+import type { MessageCitation, NodeId } from "#lib/sim";
 import type { ControllerConfig } from "#protocol/19-your-database";
 
 /**
  * The most that any controller could conclude from the Pongs that it has received, in all of its incarnations. It knows
- * when each one's Ping was really sent, so it never has to read an ID.
+ * when each one's Ping was really sent, so it needs an ID only to find that Ping in the trace.
  */
 export class RepairEvidence {
   readonly #config: ControllerConfig;
   /** Allows for a controller that counts rounds instead of milliseconds. */
   readonly #slackMs: number;
   readonly #answeredPingMs = new Map<NodeId, number>();
+  readonly #answeredPingIds = new Map<NodeId, unknown>();
   /** How long each node has been silent, not counting the time in which none was responsive. */
   readonly #silenceMs: Map<NodeId, number>;
   /** When each node that had been dead last answered. */
@@ -30,10 +31,11 @@ export class RepairEvidence {
     if (countedMs > 0) for (const [node, ms] of this.#silenceMs) this.#silenceMs.set(node, ms + countedMs);
   }
 
-  onPong(node: NodeId, pingSentMs: number): void {
+  onPong(node: NodeId, pingSentMs: number, id: unknown): void {
     if (pingSentMs <= (this.#answeredPingMs.get(node) ?? -1)) return;
     if (this.#hasTimedOut(node)) this.#revivedAtMs.set(node, this.#nowMs);
     this.#answeredPingMs.set(node, pingSentMs);
+    this.#answeredPingIds.set(node, id);
     this.#latestAliveMs = Math.max(this.#latestAliveMs, pingSentMs);
     this.#silenceMs.set(node, Math.min(this.#silenceMs.get(node)!, this.#nowMs - pingSentMs));
   }
@@ -51,6 +53,14 @@ export class RepairEvidence {
   isDead(node: NodeId): boolean {
     const revivedAtMs = this.#revivedAtMs.get(node) ?? Number.NEGATIVE_INFINITY;
     return this.#hasTimedOut(node) || this.#nowMs - revivedAtMs <= this.#config.retryMs;
+  }
+
+  /** Cites a node's last Pong, and the latest Ping that it has answered. */
+  cite(node: NodeId): MessageCitation[] {
+    return [
+      { type: "Ping", receiver: node, id: this.#answeredPingIds.get(node) },
+      { type: "Pong", sender: node, isLast: true },
+    ];
   }
 
   /** Says what the controller last heard from a node, as a clause. */

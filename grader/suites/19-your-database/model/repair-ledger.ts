@@ -149,7 +149,7 @@ export class RepairLedger {
     const { requestId, to } = request;
     if (isSafeToAdd(members, to, this.#isResponsive)) return;
     fail(
-      anomalies.endangeredMajority.citing({ type: "Pong", sender: to, isLast: true }).of(requestId),
+      anomalies.endangeredMajority.citing(...this.#evidence.cite(to)).of(requestId),
       `the controller asked to move ${describeMove(request)}, but ${this.#evidence.describe(to)} ` +
         `(suspectMs is ${this.#config.suspectMs}). With ${to} added, only ${members.filter(this.#isResponsive).length} ` +
         `of the ${members.length + 1} members of ${id} would be responsive`,
@@ -163,12 +163,12 @@ export class RepairLedger {
     const asked = `the controller asked to move ${describeMove(request)}`;
     assertThat(
       evidence.isResponsive(to),
-      anomalies.unresponsiveSpare.citing({ type: "Pong", sender: to, isLast: true }).of(requestId),
+      anomalies.unresponsiveSpare.citing(...evidence.cite(to)).of(requestId),
       `${asked}, but ${evidence.describe(to)} (suspectMs is ${suspectMs})`,
     );
     assertThat(
       evidence.isDead(from),
-      anomalies.falseAlarm.citing({ type: "Pong", sender: from, isLast: true }).of(requestId),
+      anomalies.falseAlarm.citing(...evidence.cite(from)).of(requestId),
       `${asked}, but ${evidence.describeSilence(from)} (deadMs is ${deadMs})`,
     );
     assertThat(

@@ -212,7 +212,7 @@ export class RepairWorld {
     const { from, message, askedMs } = this.#inbox.shift()!;
     this.received.push(delivery);
     if (message.type === "ReplicaMoved") this.ledger.onAcknowledged(message.requestId, this.nowMs);
-    else this.#evidence.onPong(from, askedMs);
+    else if (message.type === "Pong") this.#evidence.onPong(from, askedMs, message.id);
     this.#handle(harness.receive(from, message));
     return true;
   }
@@ -348,7 +348,10 @@ export class RepairWorld {
       if (due !== undefined && waitMs > 10 * retryMs && Math.max(waitMs, silenceMs) > deadMs + 10 * retryMs)
         fail(
           anomalies.missingRepair
-            .citing({ type: "Pong", sender: due, isLast: true })
+            .citing(
+              { type: "Pong", sender: due, isLast: true },
+              { type: "ReplicaMoved", requestId: latest?.request.requestId },
+            )
             .of(latest?.request.requestId),
           `${due} has been down for ${this.nowMs - this.#changedMs.get(due)!} ms (deadMs is ${deadMs}), but is still in ${id}, ` +
             `although a majority and the spare ${spares.find(this.#isAnswering)} have answered for the last ${waitMs} ms` +

@@ -84,6 +84,8 @@ export class Driver extends TaskScheduler {
   stoppedRelative: GroupId | undefined;
   /** A sentence for failure messages, which says what fault was last injected, and at what moment. */
   injectedFault = "";
+  /** The busy nodes and the groups that this sentence names, which the trace should show even if the failure is elsewhere. */
+  bystanders: readonly (NodeId | GroupId)[] = [];
   /** The time between a client's retries. */
   retryMs: number;
   /** Makes waiting clients ask a leader as soon as it is elected, before it can have committed anything. */
@@ -189,11 +191,9 @@ export class Driver extends TaskScheduler {
       ...(restarts.length > 0 ? [`${restarts.map(([node]) => node).join(", ")} restarted`] : []),
       ...elections.map(([group, { node }]) => `${group} elected ${node}`),
     ];
-    const leader = elections[0]?.[1];
-    const restart = restarts.find(([node]) => node === leader?.node) ?? restarts[0];
     return {
       text: changes.length > 0 ? ` In between, ${changes.join(", and ")}.` : "",
-      indexes: [restart?.[1], leader?.index].filter((index) => index !== undefined),
+      indexes: [...restarts.map(([, index]) => index), ...elections.map(([, { index }]) => index)],
     };
   }
 

@@ -7,7 +7,7 @@ import { pluralize } from "#lib/text";
 import { containsWord, formatEffect, type Recording, type RunAccount } from "#lib/trace";
 import type { DatabaseConfig } from "#protocol/19-your-database";
 import { anomalies } from "#suites/19-your-database/rules.ts";
-import type { Driver } from "../driver.ts";
+import type { ClientRequest, Driver } from "../driver.ts";
 import { Account, type RunEvent } from "./account.ts";
 import { carries, describe, getCommand, hasType, joinSome, toFields, unwrap } from "./messages.ts";
 import { showDivergence, showSnapshot } from "./replicas.ts";
@@ -65,7 +65,8 @@ export function explainRun(
   );
   if (rule.class === "progress") account.show(ignored, "never passed to its component");
   if (account.lines.size === 0) return undefined;
-  if (rule.class !== "cost") showFaults(account, driver);
+  showBystanders(account, driver, requests);
+  if (rule.class !== "cost") showFaults(account, driver, listEarlierEvents(account, failure));
   if (
     Object.keys(config.groups).length > 1 &&
     rule.class !== "cost" &&
@@ -79,6 +80,21 @@ export function explainRun(
   };
 }
 
+/** Returns the earlier events that a failure cites. */
+function listEarlierEvents(account: Account, { earlier = [] }: Failure): RunEvent[] {
+  const handlers = account.events.filter(({ kind }) => /^(start|restart|crash|message|timer)$/.test(kind));
+  return earlier.map((index) => handlers[index]!);
+}
+
+/** For each name in the description of the fault that no line has yet, shows that group's leader or that node's last request. */
+function showBystanders(account: Account, driver: Driver, requests: readonly RunEvent[]): void {
+  const shown = [...account.lines.values()].map(({ who, text }) => `${who} ${text}`).join("\n");
+  for (const name of driver.bystanders.filter((each) => !containsWord(shown, each)))
+    account.show(
+      account.list(name, "BecameLeader").at(-1) ?? requests.findLast(({ actor }) => actor === name),
+    );
+}
+
 function explainReply(
   account: Account,
   driver: Driver,
@@ -86,10 +102,7 @@ function explainReply(
   requests: RunEvent[],
   replies: RunEvent[],
 ): void {
-  const handlers = account.events.filter(({ kind }) => /^(start|restart|crash|message|timer)$/.test(kind));
-  const earlier = (failure.earlier ?? [])
-    .map((index) => handlers[index]!)
-    .filter((event) => replies.includes(event));
+  const earlier = listEarlierEvents(account, failure).filter((event) => replies.includes(event));
   const findRequest = (reply?: RunEvent) =>
     reply && requests.find(({ body }) => isSameRequest(body, reply.body));
   const last = failure.operations ? undefined : replies.at(-1);
@@ -107,8 +120,7 @@ function explainReply(
       "In the message above, an account's value is its ref column, which names its last writer. It is null in the opening row.",
     );
   for (const { process } of operations)
-    for (const request of driver.requestsByOperation.get(process) ?? [])
-      if (hasType(request, "Transact")) account.remarks.add(`${process} is ${describe(request)}.`);
+    nameRequests(account, process, driver.requestsByOperation.get(process));
   const cited = [
     ...operations.flatMap(({ process }) => driver.requestsByOperation.get(process) ?? []),
     ...earlier.map(({ body }) => body),
@@ -147,6 +159,14 @@ function explainReply(
     const cause = account.findCause(reply);
     account.show(cause?.crossings.findLast(({ peer }) => peer === "app") ?? cause);
   }
+}
+
+/** Says which requests of the trace belong to a client, which the failure's message knows only by its name. */
+function nameRequests(account: Account, process: string, requests: readonly ClientRequest[] = []): void {
+  const ids = requests.flatMap((request) => (request.type === "Execute" ? request.requestId : []));
+  if (ids.length > 0) account.remarks.add(`${process} sent Execute ${joinSome(ids, 6)}.`);
+  for (const request of requests)
+    if (hasType(request, "Transact")) account.remarks.add(`${process} is ${describe(request)}.`);
 }
 
 function showEarlierReply(account: Account, { body }: RunEvent, reply: RunEvent): void {
@@ -261,7 +281,8 @@ function explainCost(account: Account, rule: string, request: RunEvent, node: st
 }
 
 /** Adds the last few faults and elections that bear on the lines so far. Those of one instant share a line. */
-function showFaults(account: Account, driver: Driver): void {
+/** Shows the last few faults, and any earlier one that the failure cites. */
+function showFaults(account: Account, driver: Driver, cited: readonly RunEvent[]): void {
   const lines = [...account.lines.values()];
   const nodes = new Set(
     lines
@@ -281,7 +302,10 @@ function showFaults(account: Account, driver: Driver): void {
     if (ms >= fromMs && (isFault || kind === "crash" || kind === "restart"))
       instants.set(key, [...(instants.get(key) ?? []), event]);
   }
-  for (const events of [...instants.values()].slice(-maxFaultLines)) {
+  const shown = [...instants.values()].filter(
+    (events, i) => i >= instants.size - maxFaultLines || events.some((event) => cited.includes(event)),
+  );
+  for (const events of shown) {
     const event = events[0]!;
     const names = events.map(({ actor }) => actor).join(", ");
     const { kind, actor, note = "" } = event;

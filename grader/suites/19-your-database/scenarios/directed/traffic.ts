@@ -33,6 +33,7 @@ function startTraffic(load: Load, node: NodeId, key?: string): () => void {
   driver.spawn(sendRequests());
   const traffic = key === undefined ? "another request for the same group" : `a Get of ${key}`;
   driver.injectedFault = `From ${driver.sim.now} ms on, ${node} also got ${traffic} every ${intervalMs} ms.`;
+  driver.bystanders = [node, "s1", "s2"];
   return () => {
     isStopped = true;
   };
