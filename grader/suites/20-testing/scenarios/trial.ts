@@ -1,4 +1,6 @@
 /* Runs a description through `#lib/testing`, next to our own oracle. */
+
+import type { DeclaredAnomaly } from "#engine/course/rules.ts";
 import { linearizable, type Model } from "#lib/check";
 import type { Operation } from "#lib/history";
 import type { Cluster, Scenario } from "#lib/nemesis";
@@ -166,7 +168,8 @@ class Referee implements Invariant {
 
   #explainMiss({ text, operations }: Finding): Violation {
     const lead = "This run shows the flaw, and";
-    if (!operations) return { text: `${lead} no invariant of yours objected. ${text}`, ...this.#findTopic() };
+    if (!operations)
+      return { text: `${lead} no invariant of yours objected. ${text}`, ...this.#citeTopic(this.anomaly) };
     if (!this.#learner.checks.model)
       return { text: `${lead} your test has no model to see it with. ${text}`, operations };
     if (this.#undecidedModel === "theirs") {
@@ -193,18 +196,28 @@ class Referee implements Invariant {
     }
     const reason =
       system.justify?.(action) ?? `No guarantee forbids this "${action.kind}" action of ${action.node}.`;
-    return { anomaly, text: `${lead} ${text.replace(/\.?$/, ".")} ${reason}`, ...this.#findTopic() };
+    return { text: `${lead} ${text.replace(/\.?$/, ".")} ${reason}`, ...this.#citeTopic(anomaly) };
   }
 
   /** Selects the events about the same thing as the last one, such as a job. */
-  #findTopic(): Pick<Finding, "earlier"> {
+  #citeTopic(anomaly: DeclaredAnomaly): Pick<Finding, "anomaly" | "earlier"> {
     const { findTopic } = this.#options.system;
     const rejected = this.#learner.getRejectedAction();
     const topics = (rejected ? [rejected] : (this.#actionsByEvent.at(-1) ?? [])).flatMap(
       (each) => findTopic?.(each) ?? [],
     );
     const isRelated = (action: NodeAction) => topics.some((topic) => topic === findTopic?.(action));
+    // A message that was lost belongs to no event, so it needs a citation of its own.
+    const sent = this.#actionsByEvent
+      .flat()
+      .filter(isRelated)
+      .flatMap((action) =>
+        action.kind === "send"
+          ? { ...(action.message as object), sender: action.node, receiver: action.to }
+          : [],
+      );
     return {
+      anomaly: anomaly.citing(...sent),
       earlier: this.#actionsByEvent.flatMap((actions, index) => (actions.some(isRelated) ? index : [])),
     };
   }
