@@ -91,8 +91,8 @@ test("a learner can pull a fix without losing their own changes", async () => {
   const ring = readLearnerFile("ring.ts");
   const hash = readLearnerFile("hash.ts");
 
-  const newComment = "Looks for the key at which to split a shard";
-  const applyFix = (text: string) => text.replace("Finds the key at which to split a shard", newComment);
+  const newComment = "the best key at which to split a shard";
+  const applyFix = (text: string) => text.replace("the key at which to split a shard", newComment);
   edit(course, "exercises/05-partitioning/range.ts", applyFix);
   edit(course, "grader/suites/05-partitioning/stubs.json", applyFix);
   edit(course, "grader/suites/05-partitioning/2-ring.test.ts", (text) => text.replace("user:", "person:"));
