@@ -1,21 +1,28 @@
 /*
  * The built-in substitute for chapter 05's hash ring. It uses rendezvous hashing (Thaler and Ravishankar, 1998), so it
- * doesn't give away the solution: each key ranks the nodes by a hash of the key and the node together. As on a ring,
- * adding or removing a node leaves the order of the others unchanged.
+ * doesn't give away the solution: each key belongs to a partition, which ranks the nodes by a hash of the partition and the
+ * node together. As on a ring, adding or removing a node leaves the order of the others unchanged.
  */
 import { hashString } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import type { Ring } from "#protocol/05-partitioning";
 
-/** Creates an empty ring. Rendezvous hashing is balanced without virtual nodes, so their number is ignored. */
-export function createRing(_virtualNodes: number): Ring {
+const partitionsPerToken = 32;
+
+/**
+ * Creates an empty ring. Rendezvous hashing needs no virtual nodes, but their number decides how many partitions there
+ * are. Otherwise, code that asks for too few would be balanced here, and lose points once the learner's ring is used.
+ */
+export function createRing(virtualNodes: number): Ring {
   const nodes = new Set<NodeId>();
-  const preferenceList = (key: string, count: number) =>
-    [...nodes]
-      .map((node) => ({ node, weight: hashString(`${hashString(`${node}/${key}`)}/${node}`) }))
+  const preferenceList = (key: string, count: number) => {
+    const partition = (hashString(key) >>> 8) % (partitionsPerToken * virtualNodes);
+    return [...nodes]
+      .map((node) => ({ node, weight: hashString(`${hashString(`${node}/${partition}`)}/${node}`) }))
       .sort((a, b) => b.weight - a.weight || (a.node < b.node ? -1 : 1))
       .slice(0, count)
       .map(({ node }) => node);
+  };
   return {
     add: (node) => void nodes.add(node),
     remove: (node) => void nodes.delete(node),
