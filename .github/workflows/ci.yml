@@ -42,11 +42,11 @@ jobs:
       - run: npm test
 
   # Adds browsers, real databases and the sandbox. .ci/run installs Debian packages. At night, or when it is started by
-  # hand, it runs every check with a new base seed, which takes about an hour, or two on a slow machine.
+  # hand, it runs every check with a new base seed, which takes about five hours on two cores.
   debian:
     if: vars.FULL_CI == 'true'
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 240 || 90 }}
+    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 360 || 90 }}
     container:
       # .ci/run knows where this release of Debian keeps Wine and the browsers.
       image: node:26-bookworm
