@@ -20,6 +20,12 @@ import {
 import { maxShrinkSteps, WorkBudget } from "./work-budget.ts";
 
 /**
+ * A takeover repeats and records a failing run for each move. If nodes bounce a message back and forth until the run's end,
+ * that takes many seconds each time, and can exhaust the worker's memory.
+ */
+const maxFollowedEvents = 20_000;
+
+/**
  * Reruns the failure that a replay string identifies, and returns the smallest version of it that can be found. The
  * result is undefined if the run doesn't fail. A failure that comes from comparing two runs, for example, can't be seen in one.
  */
@@ -71,7 +77,7 @@ function recordScenarioRun(
   const coverage = readCoverage();
   const { failure, nodes, history } = result;
   if (!failure) return undefined;
-  offerTakeover(trace, scenario);
+  if (eventCount <= maxFollowedEvents) offerTakeover(trace, scenario);
   const untilMs = failure.kind === "eventually" ? {} : { untilMs: 2 * failure.ms + 100 };
   const repeat = () => {
     const again = run(scenario, submission, { seed, injectedFaults, ...untilMs }).failure;
