@@ -89,6 +89,12 @@ function getFailureSignature({ kind, anomaly, error }: Failure): string {
   return `${kind}/${anomaly.rule.id}/${anomaly.name}/${topFrame.trim()}`;
 }
 
+/**
+ * Ends the search from inside any pass. Merely refusing further runs isn't enough: a flood can have thousands of faults,
+ * and going through the remaining candidates would then take minutes.
+ */
+class BudgetSpent extends Error {}
+
 class Shrinker<Impl> {
   best: RunResult;
   runCount = 0;
@@ -111,8 +117,17 @@ class Shrinker<Impl> {
     this.#shouldStop = options.shouldStop;
   }
 
-  /** Starts with the most effective passes, and then repeats the rest until they make no more progress. */
+  /** Searches until there is no more progress, or until the budget is spent. */
   run(): void {
+    try {
+      this.#runPasses();
+    } catch (error) {
+      if (!(error instanceof BudgetSpent)) throw error;
+    }
+  }
+
+  /** Starts with the most effective passes, and then repeats the rest until they make no more progress. */
+  #runPasses(): void {
     this.#tryFamilies();
     this.#trySamples(initialSampleCount);
     for (let previous = ""; previous !== formatReplay(this.best); ) {
@@ -135,7 +150,6 @@ class Shrinker<Impl> {
     injectedFaults: readonly InjectedFault[],
     isBetter: (result: RunResult) => boolean = () => true,
   ): boolean {
-    if (this.#isStopped) return false;
     const { scenario, seed } = this.best;
     const replay = formatReplay({ scenario, seed, injectedFaults });
     if (this.#tried.has(replay)) return false;
@@ -147,7 +161,7 @@ class Shrinker<Impl> {
     options: Pick<RunOptions, "injectedFaults" | "sampling">,
     isBetter: (result: RunResult) => boolean,
   ): boolean {
-    if (this.#isStopped) return false;
+    if (this.#isStopped) throw new BudgetSpent();
     const { seed, failure } = this.best;
     const { kind, ms } = failure as Failure;
     // Give up after twice the original time to failure, except that liveness failures need the full run.
@@ -225,7 +239,7 @@ class Shrinker<Impl> {
   /** Whether more sampling is worthwhile. Half of the budget is reserved for the other passes. */
   get #shouldKeepSampling(): boolean {
     const isHalfSpent = this.eventCount > this.#maxEvents / 2;
-    return !isHalfSpent && !this.#isStopped && this.#faults.length > readableFaultCount;
+    return !isHalfSpent && this.#faults.length > readableFaultCount;
   }
 
   /** Reduces the magnitudes of a group's faults as far as possible while the run still fails. */
