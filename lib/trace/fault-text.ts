@@ -29,14 +29,34 @@ export function describeFaults(
   about: TraceSubjects,
 ): FaultDescription[] {
   const index = new TraceIndex(trace);
+  const buckets = assignBuckets(faults.filter((fault) => !isSkip(fault)));
   const descriptions: FaultDescription[] = [];
-  for (let remaining = faults.filter((fault) => !isSkip(fault)); remaining.length > 0; ) {
-    const [first] = remaining as [InjectedFault];
+  for (const [first, bucket] of buckets) {
+    if (!bucket.has(first)) continue;
+    const remaining = [...bucket];
     const group = remaining.filter((fault) => fault === first || isSameGroup(fault, first, remaining, index));
     descriptions.push(describeGroup(index, first, group, about));
-    remaining = remaining.filter((fault) => !group.includes(fault));
+    for (const fault of group) bucket.delete(fault);
   }
   return descriptions.sort((a, b) => a.row - b.row);
+}
+
+/**
+ * Maps each fault to a set that holds all the faults with which it could be grouped. A flood can have thousands of delayed
+ * messages, which are too many to compare in pairs, so each message that isn't lost gets a set of its own.
+ */
+function assignBuckets(faults: readonly InjectedFault[]): Map<InjectedFault, Set<InjectedFault>> {
+  const nameMessage = ({ entity, count }: InjectedFault) => `${entity} ${count}`;
+  const lost = new Set(faults.filter(({ kind }) => kind === "drop").map(nameMessage));
+  const byKey = new Map<string, Set<InjectedFault>>();
+  const buckets = new Map<InjectedFault, Set<InjectedFault>>();
+  for (const fault of faults) {
+    const key = messageKinds.has(fault.kind) && !lost.has(nameMessage(fault)) ? nameMessage(fault) : "others";
+    const bucket = byKey.get(key) ?? new Set();
+    byKey.set(key, bucket.add(fault));
+    buckets.set(fault, bucket);
+  }
+  return buckets;
 }
 
 /**
