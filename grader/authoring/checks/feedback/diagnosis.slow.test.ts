@@ -186,7 +186,10 @@ test.each(sample)(
     const events = outcome?.trace?.filter((line) => /^ *\d+ {2}/.test(line)).join("\n");
     if (events === undefined) return;
     const { viewerData, calls } = diagnosis?.report ?? {};
-    const fields = viewerData?.recording.events.map(({ actor, peer, payload }) => [actor, peer, payload]);
+    // Every node starts, even one that nothing reaches, and a trace has no line for that.
+    const fields = viewerData?.recording.events
+      .filter(({ kind }) => kind !== "start")
+      .map(({ actor, peer, payload }) => [actor, peer, payload]);
     const run = JSON.stringify(fields ?? calls?.shown.map(({ text }) => text));
     for (const subject of outcome?.anomaly?.subjects ?? []) {
       const isInRun = /^\d+$/.test(subject)
