@@ -13,6 +13,8 @@ import { buildVariantOverlay, listVariants } from "#engine/variants/variants.ts"
 import { readFailingTests } from "../failing-tests.ts";
 
 const needsGrader = [commonAnomalies.runawayLoop.name, commonAnomalies.sharedState.name, "No result"];
+/** These tests check that a learner hasn't broken the code that a stub supplies, so the stub passes them. */
+const testsOfSuppliedCode = ["before the migration starts, the gateway is still a reliable proxy"];
 const isFull = inject("tier") === "full";
 
 /** Runs the tests that match a filter on the code in a folder. Other chapters that it imports are the solutions. */
@@ -84,7 +86,7 @@ describe.each(isFull ? await listCoreChapters(projectRoot) : ["10-two-phase-comm
         writeSubmission(projectRoot, slug, {}, folder),
         `suites/${slug}/1-`,
       );
-      const results = tests.map(describeResult);
+      const results = tests.filter(({ name }) => !testsOfSuppliedCode.includes(name)).map(describeResult);
       expect(results).not.toEqual([]);
       expect(results.filter((text) => !/^(Unfinished: part \d\d\.\d |skipped: needs)/.test(text))).toEqual(
         [],
