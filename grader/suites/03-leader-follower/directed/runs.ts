@@ -20,13 +20,18 @@ export function checkFollowerCrashes(work: Exercise): void {
 }
 
 /** From least to most up to date. The longest log is that of a deposed leader, and the other two end in the same epoch. */
-const rankedLogs: LogSummary[] = [
-  [{ epoch: 1, end: 12 }],
-  ...[6, 10].map((end) => [
-    { epoch: 1, end: 5 },
-    { epoch: 2, end },
-  ]),
-];
+function listRankedLogs(): LogSummary[] {
+  const offset = varyNumber(0, 0, 500);
+  // The next epoch depends on this one, and is all that varies for a manager that no Fenced reaches.
+  const laterEpoch = varyNumber(2, 2, 500);
+  return [
+    [{ epoch: 1, end: 12 + offset }],
+    ...[6, 10].map((end) => [
+      { epoch: 1, end: 5 + offset },
+      { epoch: laterEpoch, end: end + offset },
+    ]),
+  ];
+}
 
 /** Runs a script with each ordered pair of logs on n1 and n2. */
 function forEachQuorum(
@@ -34,10 +39,9 @@ function forEachQuorum(
   gradesMinorRules: boolean,
   script: (model: FailoverModel) => void,
 ): void {
-  const offset = varyNumber(0, 0, 500);
-  const variedLogs = rankedLogs.map((log) => log.map(({ epoch, end }) => ({ epoch, end: end + offset })));
+  const rankedLogs = listRankedLogs();
   for (const order of ["012", "021", "102", "120", "201", "210"]) {
-    const logs = [...order].map((rank) => variedLogs[Number(rank)] as LogSummary);
+    const logs = [...order].map((rank) => rankedLogs[Number(rank)] as LogSummary);
     const options = { faultWeights: noCrashes, allowLoss: false, hasRival: false, logs };
     checkNodeRun<FailoverMessage, FailoverModel>(
       (_, node) => new FailoverModel(work, new Choices([]), node, options),
