@@ -42,7 +42,7 @@ jobs:
       - run: npm test
 
   # Adds browsers, real databases and the sandbox. .ci/run installs Debian packages. At night, or when it is started by
-  # hand, it runs every check with a new base seed, which takes about five hours on two cores.
+  # hand, it runs every check with a new base seed, which takes five to six hours on two cores.
   debian:
     if: vars.FULL_CI == 'true'
     runs-on: ubuntu-latest
