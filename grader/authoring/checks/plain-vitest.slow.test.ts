@@ -86,7 +86,9 @@ describe.each(isFull ? await listCoreChapters(projectRoot) : ["10-two-phase-comm
         writeSubmission(projectRoot, slug, {}, folder),
         `suites/${slug}/1-`,
       );
-      const results = tests.filter(({ name }) => !testsOfSuppliedCode.includes(name)).map(describeResult);
+      const isSupplied = ({ name }: TestCase) => testsOfSuppliedCode.includes(name);
+      for (const each of tests.filter(isSupplied)) expect(describeResult(each)).toBe("passed");
+      const results = tests.filter((each) => !isSupplied(each)).map(describeResult);
       expect(results).not.toEqual([]);
       expect(results.filter((text) => !/^(Unfinished: part \d\d\.\d |skipped: needs)/.test(text))).toEqual(
         [],
