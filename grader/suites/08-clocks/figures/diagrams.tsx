@@ -19,13 +19,13 @@ export const diagrams: DiagramSet = {
       context,
       [["c1"], ["n1", "100 ms ahead"], ["n2", ""], ["c2"]],
       [
-        { from: 0, to: 1, text: "Put", detail: "draft", look: "v1" },
+        { from: 0, to: 1, text: "Write", detail: "draft", look: "v1" },
         { at: 1, text: "its clock reads 110" },
-        { from: 1, to: 2, text: "Gossip", detail: "draft@110", look: "v1" },
-        { from: 2, to: 3, text: "GetReply", detail: "draft@110", look: "v1" },
-        { from: 3, to: 2, text: "Put", detail: "final", look: "v2" },
+        { from: 1, to: 2, text: "Replicate", detail: "draft@110", look: "v1" },
+        { from: 2, to: 3, text: "Value", detail: "draft@110", look: "v1" },
+        { from: 3, to: 2, text: "Write", detail: "final", look: "v2" },
         { at: 2, text: "its clock reads 60\n✗ 60 < 110, so\nfinal is discarded" },
-        { from: 2, to: 3, text: "GetReply", detail: "draft@110", look: "v1" },
+        { from: 2, to: 3, text: "Value", detail: "draft@110", look: "v1" },
       ],
     ),
 
