@@ -36,22 +36,21 @@ const headroom: ShortAnswerTemplate = {
   make({ random }) {
     const serviceMs = random.pick([2, 4, 5, 10]);
     const percent = random.pick([75, 80, 90]);
-    const meanMs = (100 * serviceMs) / (100 - percent);
-    const targetMs = Math.round(meanMs * random.pick([0.6, 1.5]));
+    const targetMs = (100 * serviceMs) / (100 - percent);
     const capacity = 1000 / serviceMs;
     return {
-      setting: `One server handles one request at a time, in ${serviceMs} ms on average. It gets
-        ${(capacity * percent) / 100} requests per second, and both arrivals and service times are random. The mean
-        latency must stay under ${targetMs} ms.`,
+      setting: `One server handles one request at a time, in ${serviceMs} ms on average. Both arrivals and service times
+        are random, as in chapter 2. The mean latency must not exceed ${targetMs} ms.`,
       tasks: [
         {
-          ask: `Will this one server do? Defend your answer with an estimate of the mean latency.`,
-          answer: `${meanMs < targetMs ? "Yes" : "No"}. Its utilization is ${percent}%, and the mean latency is about
-            the service time divided by the idle fraction, or ${meanMs} ms.`,
-          marks: [`An estimate of about ${meanMs} ms, and the verdict.`],
+          ask: `How many requests per second can the server take? Give the rule behind your estimate.`,
+          answer: `The mean latency is about the service time divided by the idle fraction, so the server must be idle
+            ${100 - percent}% of the time. It can take ${percent}% of ${capacity}, or ${(capacity * percent) / 100} requests
+            per second.`,
+          marks: [`The rule, and the rate that follows from it. Forgive a slip in the arithmetic.`],
         },
       ],
-      mistakes: `"Yes, because it isn't fully busy", which ignores queueing delay.`,
+      mistakes: `${capacity} requests per second, which ignores queueing delay. A rule of thumb, such as "stay under 80%".`,
     };
   },
 };

@@ -231,21 +231,22 @@ const divergence: ShortAnswerTemplate = {
     const common = random.between(2, 4);
     const repeat = (value: number, count: number) => `${value} `.repeat(count);
     return {
-      setting: `A leader acknowledges a write once one follower has it too (syncFollowers = 1). Every failover was done
-        correctly. Each line shows the epochs of the entries in one server's log.`,
+      setting: `A cluster has five servers, and syncFollowers = 1. Every failover was done correctly, and the latest began
+        epoch ${epoch + 1}. Each line shows the epochs of the entries in one server's log.`,
       table: [
         `${long}   ${repeat(epoch, common + random.between(3, 4))}`,
         `${recent}   ${repeat(epoch, common)}${repeat(epoch + 1, random.between(1, 2))}`,
       ].sort(),
       tasks: [
         {
-          ask: `Can an entry that only ${long} has be an acknowledged write? Argue from the way in which a leader is
-            chosen.`,
-          answer: `No. The leader of epoch ${epoch + 1} was the most up to date of a fenced quorum, which overlaps the
-            holders of any acknowledged write, and after which none could be acknowledged. It began with only ${common}
-            entries, so the later ones weren't acknowledged.`,
+          ask: `Can an entry that ${long} has and ${recent} lacks be an acknowledged write? Argue from the steps of the
+            latest failover, and say how many servers had to take part in it.`,
+          answer: `No. The failover fenced 5 − 1 = 4 servers, after which epoch ${epoch} could acknowledge nothing. An
+            acknowledged write is on two servers, so one of the four had it, and the most up to date of them became the
+            leader. That one began with only ${common} entries, so the later ones weren't acknowledged.`,
           marks: [
-            `No, because fencing a quorum gave the new leader every write that the old epoch ever acknowledged.`,
+            `No, because fencing four servers both stopped the old epoch and gave the new leader every write that it had
+              acknowledged.`,
           ],
         },
         {
@@ -256,7 +257,7 @@ const divergence: ShortAnswerTemplate = {
           marks: [`Both one leader per epoch, and followers that take its entries only in order.`],
         },
       ],
-      mistakes: `"The higher epoch wins", which is the rule and not the reason for it.`,
+      mistakes: `"The higher epoch wins", which is the rule and not the reason for it. Fencing only a majority.`,
     };
   },
 };

@@ -145,7 +145,7 @@ const tombstone: ShortAnswerTemplate = {
       ],
       tasks: [
         {
-          ask: `Describe both phases of the delete. Exactly what does ${a} store for x afterward?`,
+          ask: `How does ${d} carry out the delete, message by message? Exactly what does ${a} store for x afterward?`,
           answer: `A read phase asks a quorum for their versions, and finds the counter ${n}. ${d} chooses a counter
             above both that and its own ${used}. The write phase stores a tombstone, which is a row with no value, and
             the version ${version}.`,
@@ -154,13 +154,12 @@ const tombstone: ShortAnswerTemplate = {
           ],
         },
         {
-          ask: `${c} returns, and ${bob} sends ${e} a Get of x. ${a} and ${b} respond first. What does ${e} do then?
-            What does it send when ${c} responds later, with which version, and does it wait for an answer?`,
+          ask: `${c} returns, and ${bob} sends ${e} a Get of x. ${a} and ${b} respond first, and ${c} much later.
+            List all that ${e} sends from the first response on, with any versions, and say what each message waits for.`,
           answer: `After the second response, it tells ${bob} that there is no value. When ${c}'s late response shows
-            the old row, it sends ${c} a ReplicaWrite with the tombstone and its original version, ${version}. It waits
-            for no ack.`,
+            the old row, it sends ${c} a ReplicaWrite with the tombstone and its original version, ${version}.`,
           marks: [
-            `A reply before the repair, and a repair of ${c} alone that keeps the tombstone's version and isn't awaited.`,
+            `A reply after two responses, and once the late one arrives, a repair of ${c} alone with the tombstone's own version.`,
           ],
         },
       ],

@@ -37,40 +37,40 @@ const chooseScheme: ShortAnswerTemplate = {
   make({ shared, random }) {
     const shards = random.between(4, 9);
     const capacity = 1000 * random.between(2, 5);
+    const count = 10 * shards;
     const { need, choice, rivals, cost } = shared.pick([
       {
         need: `Reports scan ranges of order numbers, and must not visit every node. A reader who knows an order's number
           must find it with one request.`,
         choice: `Key ranges, with salting: put hash(key) mod ${2 * shards} in front of each key, so that the inserts
-          keep ${2 * shards} nodes half busy. Any number that is above ${shards} and well below ${10 * shards} will do.
+          keep ${2 * shards} nodes half busy. Any number that is above ${shards} and well below ${count} will do.
           Without it, every new order would land in the last shard.`,
         rivals: `Hash mod N, hash slots and consistent hashing all scatter neighboring keys, so a scan visits every node.`,
         cost: `A scan becomes one scan for each prefix, whose results have to be merged. Clients also need a shard map.`,
       },
       {
-        need: `Orders are read only by number. Operators must be able to pick a small group of keys, and move just those
-          to a node of their choice. Shards are never split.`,
+        need: `Orders are read only by number. Operators must be able to move a small share of any node's keys to
+          another node of their choice. Shards are never split.`,
         choice: `Hash slots, with many more slots than nodes. Hashing spreads the sequential keys, and the table of
           owners lets an operator move any slot to any node. Salted ranges with as many prefixes amount to the same, and
           are right too.`,
         rivals: `Under hash mod N and consistent hashing, the hash decides which keys move and where to, even if a node
           is given fewer virtual nodes. Under plain key ranges, every new order lands in the last shard. A student who
-          chose salted ranges is right to say that hash slots work too.`,
+          chose salted ranges is right to say that hash slots work too, and so would a ring whose tokens are placed by hand.`,
         cost: `Somebody has to store the table and get it to every client. The number of slots is also fixed, and a scan
           would visit every node.`,
       },
     ]);
     return {
       setting: `A table's keys are sequential order numbers. It gets ${shards * capacity} inserts per second, and each
-        of its ${10 * shards} nodes can take ${capacity}. ${need}`,
+        of its ${count} nodes can take ${capacity}. ${need}`,
       tasks: [
         {
-          ask: `Choose one of the four partitioning schemes that chapter 5 compares. Name it, say how you would set it
-            up, and defend it.`,
-          answer: choice,
+          ask: `Choose one of the four partitioning schemes that chapter 5 compares. Name it, and say how you would set it
+            up, with a number. Defend it, and say what it costs.`,
+          answer: `${choice} ${cost}`,
           marks: [
-            `The scheme, set up so that the writes are spread and the requirement is met. Accept another design that
-              does both.`,
+            `The scheme's name, a number that spreads the writes and meets the requirement, and any one real cost.`,
           ],
         },
         {
@@ -81,9 +81,12 @@ const chooseScheme: ShortAnswerTemplate = {
           ],
         },
         {
-          ask: `What does your choice cost?`,
-          answer: cost,
-          marks: [`Any one real cost of the student's own choice.`],
+          ask: `One more node joins. For each of the three schemes that hash their keys, give the share of the keys that
+            moves, as a fraction, and say what a client needs in order to find a key.`,
+          answer: `Under hash mod N, ${count}/${count + 1} of the keys move, and a client needs the number of nodes. Under
+            hash slots, 1/${count + 1} move, and it needs the table of owners. Under consistent hashing, about
+            1/${count + 1} move, and it needs the nodes' IDs.`,
+          marks: [`All three schemes, each with its fraction and what a client needs.`],
         },
       ],
       mistakes: `Expecting splits to cure the hot spot of sequential keys. Random prefixes, under which a reader can't

@@ -48,17 +48,18 @@ const median: ShortAnswerTemplate = {
   points: 1,
   make({ random }) {
     const isLocal = random.chance(0.5);
+    const limit = random.between(5, 20);
     const shipped = isLocal
-      ? "Here, each visitor's rows are on one shard, which ships only its top few finished groups."
+      ? `Here, each visitor's rows are on one shard, which ships only its top ${limit} medians.`
       : "A visitor's rows can be on any shard, so each ships all its visitors' durations, with their counts.";
     return {
       setting: `A table of page views is hash-sharded by ${isLocal ? "visitor" : "page"}. A report takes the median
-        duration of each visitor's views, over all pages, and lists the ${random.between(5, 20)} visitors with the
+        duration of each visitor's views, over all pages, and lists the ${limit} visitors with the
         highest medians.`,
       tasks: [
         {
           ask: `Name and define the class of aggregates that the median belongs to. What does each shard ship for this
-            report?`,
+            report, if it replies only once?`,
           answer: `It is holistic: no summary of a fixed size will do. ${shipped}`,
           marks: [
             `"Holistic" with its meaning, and that a shard ships

@@ -34,15 +34,17 @@ const definitions: ShortAnswerTemplate = {
             partition, and why?`,
           answer: `Every request that a non-failing node receives eventually gets a response, which is a result and not
             an error. ${availability}`,
-          marks: [`Every request, at every live node, eventually, and the right verdict.`],
+          marks: [
+            `A result for every request at every node that hasn't failed, with no time limit set, and the right verdict.`,
+          ],
         },
         {
-          ask: `State precisely what consistency means in the theorem. Judging only by the requests that get a result,
+          ask: `Name and define the consistency model that the theorem means. Judging only by the requests that get a result,
             does this store have it, and why?`,
           answer: `It is linearizability: each operation appears to take effect at one instant between its invocation
             and its response. ${consistency}`,
           marks: [
-            `Linearizability, by name or by a definition that includes real time, and the right verdict.`,
+            `Linearizability (or atomic consistency), a definition that includes real time, and the right verdict.`,
           ],
         },
       ],

@@ -209,7 +209,7 @@ const forcedWrites: ShortAnswerTemplate = {
     const [write, reason] = shared.pick([
       [
         `${p}'s record of an abort`,
-        `If a crash loses it, ${p} is in doubt again. It inquires, and ${c}, which has no commit record, answers Abort
+        `If a crash loses it, and ${p} had prepared, it is in doubt again. It inquires, and ${c}, which has no commit record, answers Abort
           again.`,
       ],
       [
@@ -229,9 +229,11 @@ const forcedWrites: ShortAnswerTemplate = {
           marks: [`All three kinds, each with its message. Forgive a slip in the total.`],
         },
         {
-          ask: `State the rule of presumed abort, and argue that ${write} needn't be forced.`,
-          answer: `A transaction that the coordinator knows nothing about has aborted. ${reason}`,
-          marks: [`The rule, and what happens after a crash loses that write.`],
+          ask: `When may ${c} forget a transaction that commits, and when one that aborts? Argue that ${write} needn't
+            be forced.`,
+          answer: `It may forget a commit once every participant has sent its Ack, and an abort at once, because it answers
+            Abort to an inquiry about a transaction that it doesn't know. ${reason}`,
+          marks: [`Both times, and what happens after a crash loses that write.`],
         },
       ],
       mistakes: `Leaving out the participants' commits, although an Ack lets the coordinator forget. "A participant

@@ -23,7 +23,10 @@ const define: ShortAnswerTemplate = {
           ask: `Define consensus by its three properties, and say which of them this algorithm lacks.`,
           answer: `Agreement: no two nodes decide differently. Validity: a decided value was proposed by some node.
             Termination: every node that doesn't crash eventually decides. It lacks ${verdict}.`,
-          marks: [`All three meanings, whatever they are called, and the one that is lacking.`],
+          marks: [
+            `All three meanings, whatever they are called, and the one that is lacking. Validity may also be given as
+              "if all propose the same value, it is decided".`,
+          ],
         },
       ],
       mistakes: `"A majority agrees", which is a method and not a property. Requiring a crashed node to decide.`,
