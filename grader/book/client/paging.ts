@@ -3,7 +3,7 @@
  * the URL's hash. With "?all" in the URL, every page is shown. The hash also selects one of the page's passages, and next to
  * the editor, the style sheet hides the others.
  */
-import { findPagePart, listPassages, type PagePassage } from "./passages.ts";
+import { findPagePart, listLessonPassages, listPassages, type PagePassage } from "./passages.ts";
 
 const pages = [...document.querySelectorAll<HTMLElement>(".page")];
 const showsAll = new URLSearchParams(location.search).has("all");
@@ -66,7 +66,7 @@ export function turnTo(element: Element | null | undefined): void {
 export function updateArrows(): void {
   if (!openPassage) return;
   const { page, id } = openPassage;
-  const passages = document.body.matches(".writing") ? listPassages(page) : [];
+  const passages = document.body.matches(".writing") ? listLessonPassages(page) : [];
   const index = passages.findIndex((passage) => passage.id === id);
   const otherPath = document.documentElement.dataset.path === "whole" ? ".path-only" : ".whole-only";
   const point = (arrowId: string, passage: PagePassage | undefined, direction: string) => {

@@ -129,7 +129,7 @@ describeBook("the workbench on a small laptop", () => {
 
   test("the editor stays open on the second page of a long lesson", async () => {
     await page.goto(`${book.base}12-raft.html`);
-    const lesson = page.locator(".page:has(+ [data-continues])").last();
+    const lesson = page.locator(".page:has(+ [data-continues])").first();
     const part = (await lesson.getAttribute("data-part")) ?? expect.fail();
     await turnToPage(page, part);
     await getButton("Editor").click();
@@ -139,6 +139,27 @@ describeBook("the workbench on a small laptop", () => {
     await expect.poll(() => page.locator(".cm-content").isVisible()).toBe(true);
     await page.reload();
     await expect.poll(() => getButton("Grade").getAttribute("title")).toContain(part);
+  });
+
+  test("the steps of a lesson keep their numbers and their order across its two pages", async () => {
+    await page.goto(`${book.base}12-raft.html?editor#step-5-apply-what-is-committed`);
+    await page.locator(".cm-content:focus").waitFor();
+    const readCursorFunction = `[...document.querySelectorAll(".cm-line:has(~ .cm-activeLine)")]
+      .findLast((line) => line.textContent.includes("function "))?.textContent`;
+    for (const [arrow, step] of [
+      ["#next", 6],
+      ["#next", 7],
+      ["#previous", 6],
+      ["#previous", 5],
+    ] as const) {
+      await page.locator(arrow).click();
+      await expect
+        .poll(() => page.locator(".step-indicator:visible").allTextContents())
+        .toEqual([`Step ${step} of 10`]);
+      // The step's number decides where the cursor goes.
+      if (step === 6)
+        await expect.poll(() => page.evaluate(readCursorFunction)).toContain("function onPropose");
+    }
   });
 
   test("on a phone, the editor opens at the step that is in view, and returns to it", async () => {

@@ -125,7 +125,8 @@ describeBook("every page", () => {
         `document.body.classList.toggle("writing", ${isOpen});
         for (const block of document.querySelectorAll("[data-other-passage]")) delete block.dataset.otherPassage`,
       );
-    for (const heading of await page.locator(".page[data-part]:has([data-live]) > h2:first-of-type").all()) {
+    const lessons = ".page:is([data-part], [data-continues]):has([data-live])";
+    for (const heading of await page.locator(`${lessons} > h2:first-of-type`).all()) {
       await page.evaluate(`location.hash = "${await heading.getAttribute("id")}"`);
       await heading.waitFor();
       for (const isOpen of [true, false]) {

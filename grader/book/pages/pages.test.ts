@@ -235,9 +235,9 @@ test.each(listChapters(projectRoot))(
     const { parts, isLocal } = await loadRubric(projectRoot, slug);
     const articles = listPages(slug);
     const pageIds = articles.map((article) => readHeading(article).id).slice(1);
-    // So has each puzzle, reading and end of a core, any section that follows a puzzle, and the reflection after a long lesson.
+    // So has each puzzle, reading and end of a core, any section that follows a puzzle, and the rest of a long lesson.
     const isExtra = (id: string, i: number) =>
-      /^(puzzle-|what-you-just-built|recap$|going-further$)/.test(id) ||
+      /^(puzzle-|what-you-just-built|recap$|going-further$)|-continued$/.test(id) ||
       articles[i + 1]?.includes('"part-facts">Reading · ') ||
       (pageIds[i - 1]?.startsWith("puzzle-") && !/^(\d|invariants$)/.test(id));
     expect(pageIds.filter((id, i) => (isLocal ? /^\d/.test(id) : !isExtra(id, i)))).toEqual([
@@ -321,7 +321,7 @@ test("each step has a link that grades it, whether or not its text asks for a ru
   expect(html).toContain('data-editor="01.2">grade 01.2 in the editor');
 });
 
-test("a long lesson continues on a second page after its steps", () => {
+test("a long lesson continues on a second page", () => {
   const split = (count: number) => {
     const steps = Array.from({ length: count }, (_, i) => `### Step ${i + 1}: Work`);
     const text = ["# 01 Sample", "## 01.1 Serve", ...steps, "### What you just built"].join("\n\n");
@@ -329,6 +329,14 @@ test("a long lesson continues on a second page after its steps", () => {
   };
   expect(split(7)).toEqual([]);
   expect(split(8)).toMatchObject([{ id: "what-you-just-built", continues: "011-serve" }]);
+  expect(split(9)).toMatchObject([{ title: "01.1 Serve, continued", continues: "011-serve" }]);
+  expect(split(9)[0]?.html.match(/Step \d|What you just built/g)).toEqual([
+    "Step 6",
+    "Step 7",
+    "Step 8",
+    "Step 9",
+    "What you just built",
+  ]);
 });
 
 test("a term in bold gets the first sentence of its definition in the margin, once", () => {

@@ -70,22 +70,14 @@ function nameCorePage(section: string): Pick<ChapterPage, "label" | "title"> | u
   return { label: isReading ? "Reading" : recapHeading, title };
 }
 
-/** With its diagrams and traces, a step takes up to 1,400 pixels on a phone. */
-const maxStepsBeforeReflection = 7;
+/** With its diagrams, traces and answer, a step takes about 1,900 pixels on a phone. */
+const maxStepsPerPage = 8;
 
-/** Moves what follows the steps of a long lesson to a page of its own. */
+/** Continues a long lesson on a second page. If its steps fill the first, that has what follows them, and if they overflow it, half of them too. */
 function splitLesson(page: ChapterPage): ChapterPage[] {
-  const passages = page.html.split(/(?=<h3 id=")/);
-  const index = passages.findIndex((passage) => readHeading(passage).text === reflectionHeading);
-  const stepCount = page.html.split('class="lesson-step"').length - 1;
-  if (index < 0 || stepCount <= maxStepsBeforeReflection) return [page];
-  const html = passages
-    .slice(index)
-    .join("")
-    .replace(/^<h3 (.*?)<\/h3>/s, "<h2 $1</h2>");
-  const title = `${reflectionHeading} in ${page.label}`;
-  return [
-    { ...page, html: passages.slice(0, index).join("") },
+  const steps = [...page.html.matchAll(/<div class="lesson-step"/g)];
+  const continueAt = (index: number, title: string, html: string): ChapterPage[] => [
+    { ...page, html: page.html.slice(0, index) },
     {
       id: readHeading(html).id,
       label: page.label,
@@ -95,6 +87,18 @@ function splitLesson(page: ChapterPage): ChapterPage[] {
       html,
     },
   ];
+  if (steps.length > maxStepsPerPage) {
+    const { index } = steps[Math.ceil(steps.length / 2)]!;
+    const title = `${page.label} ${page.title}, continued`;
+    const heading = renderBlock(<h2 id={`${page.id}-continued`}>{title}</h2>);
+    return continueAt(index, title, heading + page.html.slice(index));
+  }
+  const reflection = [...page.html.matchAll(/<h3 id=".*?<\/h3>/gs)].find(
+    ([heading]) => readHeading(heading).text === reflectionHeading,
+  );
+  if (!reflection || steps.length < maxStepsPerPage) return [page];
+  const html = page.html.slice(reflection.index).replace(/^<h3 (.*?)<\/h3>/s, "<h2 $1</h2>");
+  return continueAt(reflection.index, `${reflectionHeading} in ${page.label}`, html);
 }
 
 /** About 12,000 pixels of definitions on a phone. */

@@ -35,7 +35,7 @@ function extractDeclaration(text: string, name: string): string {
 }
 
 /** Returns the names that an `export` statement declares. */
-export function listDeclaredNames(statement: AstNode): string[] {
+function listDeclaredNames(statement: AstNode): string[] {
   const declaration = getChild(statement, "declaration");
   if (!declaration) return [];
   const declared = [declaration, ...getChildren(declaration, "declarations")];
