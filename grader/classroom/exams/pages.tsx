@@ -157,12 +157,11 @@ export function renderKey(exam: Exam, classTitle: string): string {
       <Header exam={exam} label="Answer key" classTitle={classTitle} />
       <AnswerGrid {...exam} />
       <p class="marking">
-        <b>Marking short answers.</b> Each box is one point. Give half a point for an answer that has most of
-        the definition, calculation or argument that the box asks for. A verdict or a choice earns nothing by
-        itself, since it can be guessed. A model answer is one of many: accept any run that the protocol
-        allows and that ends in a violation, and any design that meets the stated requirements. Other words
-        for a term are fine, unless the task asks for its name. Don't charge twice for one slip. The versions
-        have different names and numbers, which can change the answer, so mark each paper by its own version.
+        <b>Marking short answers.</b> Each box is one point. Give half a point only where the box says what
+        earns it. A model answer is one of many: accept any run that the protocol allows and that ends in a
+        violation, and any design that meets the stated requirements. Other words for a term are fine, unless
+        the task asks for its name. Don't charge twice for one slip. The versions have different names and
+        numbers, which can change the answer, so mark each paper by its own version.
       </p>
       {sections}
     </>

@@ -13,7 +13,10 @@ const lowWaterMark: ShortAnswerTemplate = {
         be atomic to preserve it?`,
       answer: `Every executed request has a completion record, or is below the low-water mark. So a record is written
         atomically with its request's effect, and dropped atomically with the rise of the mark, or after it.`,
-      marks: [`A record or the mark for every executed request, and both pairs of writes.`],
+      marks: [
+        `A record or the mark for every executed request, and both pairs of writes. Half a point for that invariant, or
+          for a record that is dropped only once the mark covers it.`,
+      ],
     };
     return askWhichBreaks(
       draw,
@@ -32,7 +35,8 @@ const lowWaterMark: ShortAnswerTemplate = {
           ],
           marks: [
             `A record that is dropped because a later firstIncomplete raises the mark, a delayed request that lowers the
-              mark, and a duplicate that is executed because it has no record and isn't below the mark.`,
+              mark, and a duplicate that is executed because it has no record and isn't below the mark. Half a point for a
+              record that is dropped because the client no longer waits for it.`,
           ],
           followUp,
           mistakes: `Lowering the mark with a request whose own ID is below it: the server ignores that request.`,
@@ -48,8 +52,9 @@ const lowWaterMark: ShortAnswerTemplate = {
               at-most-once execution.`,
           ],
           marks: [
-            `A record that is dropped because a later firstIncomplete raises the mark, a restart, and a duplicate that
-              is executed because it has no record and isn't below the mark.`,
+            `A record that is dropped because a later firstIncomplete raises the mark, a restart, and a duplicate that is
+              executed because it has no record and isn't below the mark. Half a point for a record that is dropped
+              because the client no longer waits for it.`,
           ],
           followUp,
           mistakes: `Losing the completion records in the crash: they are durable. A retry by a client that is still
@@ -87,7 +92,7 @@ const exactlyOnce: ShortAnswerTemplate = {
           answer: `It is firstIncomplete, the lowest ID that the client is still waiting on, which is ${waiting}.`,
           marks: [
             `The definition and ${waiting}. The field's name isn't needed. Also accept ${waiting - 1}, if it is defined
-              as the ID up to which the client waits for nothing.`,
+              as the ID up to which the client waits for nothing. Half a point for the definition with a wrong value.`,
           ],
         },
         {
@@ -96,7 +101,8 @@ const exactlyOnce: ShortAnswerTemplate = {
           answer: `The low-water mark ${waiting}, and the completion records of ${kept.join(", ")}. The duplicate is
             below the mark, so ${server} ignores it, without even replying.`,
           marks: [
-            `The mark, exactly the records that the student's own mark doesn't cover, and no reply to the duplicate.`,
+            `The mark, exactly the records that the student's own mark doesn't cover, and no reply to the duplicate. Half
+              a point for the mark together with exactly those records.`,
           ],
         },
       ],
@@ -111,27 +117,30 @@ const systemModel: ShortAnswerTemplate = {
   points: 2,
   make({ shared, random, nodes: [server], people: [ann] }) {
     const ms = 100 * random.between(3, 9);
-    const [property, kind] = shared.pick([
+    const [property, kind, mistake] = shared.pick([
       [
         `every call gets an outcome within ${ms} ms`,
         `Safety. A call that is still open after ${ms} ms violates it at a definite point, and nothing later can repair
           that.`,
+        `"Liveness", because the property sounds like progress.`,
       ],
       [
-        `every call that is retried for long enough gets a reply`,
-        `Liveness. However long a call has gone unanswered, a reply could still come, so no finite run violates it.`,
+        `no call is ever left waiting forever`,
+        `Liveness. However long a call has waited, it could still get an outcome, so no finite run violates it.`,
+        `"Safety", because the property says that something bad never happens.`,
       ],
     ] as const);
     return {
-      setting: `${ann}'s client has retried a request to ${server} for ${ms} ms without a reply, and its deadline has come.`,
+      setting: `${ann} is writing down the system model and the guarantees of the RPC server ${server} and its clients.`,
       tasks: [
         {
-          ask: `Name and define the timing model that the course assumes. In that model, what does the client now know
-            about its request?`,
-          answer: `Partial synchrony: bounds on delays and pauses hold eventually, but nobody knows from when. They may
-            not hold yet, so the outcome is unknown: the request may have taken effect, may do so later, or may never do
-            so.`,
-          marks: [`Bounds that hold only from some unknown time on, and an outcome that is unknown.`],
+          ask: `Name and define the two models that the course assumes, one of timing and one of how nodes fail.`,
+          answer: `Partial synchrony: bounds on delays and pauses hold eventually, but nobody knows from when.
+            Crash-recovery: a node may halt and restart, and keeps only its durable state.`,
+          marks: [
+            `Both names, with bounds that hold only from some unknown time on, and a restart that keeps only durable
+              state. Half a point for partial synchrony, with its name and its definition.`,
+          ],
         },
         {
           ask: `Is "${property}" a safety property or a liveness property? Argue from the definition.`,
@@ -141,8 +150,7 @@ const systemModel: ShortAnswerTemplate = {
           ],
         },
       ],
-      mistakes: `"Asynchronous", which has no bounds at any time. Calling a property liveness because it sounds like
-        progress.`,
+      mistakes: `"Asynchronous", which has no bounds at any time. ${mistake}`,
     };
   },
 };
@@ -163,12 +171,14 @@ const timedOut: ShortAnswerTemplate = {
             explains the results, and in which an operation that returned before another was invoked comes first. This
             is one: the add never returned, so it can go between the reads.`,
           marks: [
-            `A definition with both a sequence that explains the results and real-time order, and an add that takes
-              effect after its timeout. A definition by linearization points is as good.`,
+            `A definition with both a sequence that explains the results and real-time order, and an add that goes between
+              the reads because it has no return. A definition by linearization points is as good. Half a point for a
+              definition with both conditions.`,
           ],
         },
       ],
-      mistakes: `Treating the timeout as the add's return, or as proof that it failed. The verdict earns nothing by itself.`,
+      mistakes: `Treating the timeout as the add's return, or as proof that it failed. The verdict earns nothing by
+        itself, and nor does "the add arrived late" or "it behaves like one machine".`,
     };
   },
 };
@@ -190,9 +200,8 @@ const linearizationPoints: ShortAnswerTemplate = {
       ],
       tasks: [
         {
-          ask: `Define linearizability by means of linearization points. Give such points for this history, or show that
-            there are none.`,
-          answer: `Each operation has an instant between its invocation and its return, such that running the operations
+          ask: `Define linearizability, and prove from your definition that this history has it, or that it doesn't.`,
+          answer: `Each operation has a point between its invocation and its return, such that running the operations
             one at a time in that order gives the same results. ${
               isLinearizable
                 ? `Here, Kim's read can be at ${at + 16}, the add at ${at + 17}, and ${bob}'s read at ${at + 18}.`
@@ -200,8 +209,9 @@ const linearizationPoints: ShortAnswerTemplate = {
                   none.`
             }`,
           marks: [
-            `Each point lies between its operation's invocation and return, and the order of the points explains the
-              results. The answer also needs the points for this history, or the contradiction.`,
+            `A point within each operation, such that the order of the points explains the results. A sequence that
+              explains them and respects real-time order is as good. The answer also needs the points or the sequence for
+              this history, or the contradiction. Half a point for either definition in full.`,
           ],
         },
       ],

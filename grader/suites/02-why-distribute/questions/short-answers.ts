@@ -21,7 +21,8 @@ const upOrOut: ShortAnswerTemplate = {
           answer: `X(n) = λn / (1 + α(n − 1) + βn(n − 1)), which is about ${Math.round(cluster)} for n = ${count}. So
             choose ${cluster > single ? "the cluster" : "the large machine"}.`,
           marks: [
-            `The formula, and the choice that follows from the student's estimate. Forgive a slip in the arithmetic.`,
+            `The formula, and the choice that follows from the student's estimate. Forgive a slip in the arithmetic. Half
+              a point for the formula, with both α and β in their places.`,
           ],
         },
       ],
@@ -34,8 +35,8 @@ const headroom: ShortAnswerTemplate = {
   name: "02.1/headroom",
   points: 1,
   make({ random }) {
-    const serviceMs = random.pick([2, 4, 5, 10]);
-    const percent = random.pick([75, 80, 90]);
+    const serviceMs = random.pick([2, 4, 5, 20]);
+    const percent = random.pick([60, 75, 90]);
     const targetMs = (100 * serviceMs) / (100 - percent);
     const capacity = 1000 / serviceMs;
     return {
@@ -47,7 +48,10 @@ const headroom: ShortAnswerTemplate = {
           answer: `The mean latency is about the service time divided by the idle fraction, so the server must be idle
             ${100 - percent}% of the time. It can take ${percent}% of ${capacity}, or ${(capacity * percent) / 100} requests
             per second.`,
-          marks: [`The rule, and the rate that follows from it. Forgive a slip in the arithmetic.`],
+          marks: [
+            `The rule, in any equivalent form, and the rate that follows from it. Forgive a slip in the arithmetic. Half a
+              point for the rule alone.`,
+          ],
         },
       ],
       mistakes: `${capacity} requests per second, which ignores queueing delay. A rule of thumb, such as "stay under 80%".`,
@@ -71,10 +75,14 @@ const metastable: ShortAnswerTemplate = {
           answer: `It is an overload that sustains itself after its trigger has gone, here because the queue causes
             timeouts, and their retries feed the queue. Every request is sent ${attempts} times, so the rate has to fall
             below ${safeRate} per second.`,
-          marks: [`An overload that outlasts its cause, and ${safeRate} per second.`],
+          marks: [
+            `An overload that sustains itself after its trigger has gone, and ${safeRate} per second. Half a point for
+              that definition, if it says that the trigger has gone.`,
+          ],
         },
       ],
-      mistakes: `Recovery at ${attempts * safeRate} new requests per second.`,
+      mistakes: `Recovery at ${attempts * safeRate} new requests per second. "Retries add load", which doesn't say that
+        the overload outlasts its trigger.`,
     };
   },
 };

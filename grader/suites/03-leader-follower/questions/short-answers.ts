@@ -13,7 +13,7 @@ const manager: ShortAnswerTemplate = {
         manager then compare their logs?`,
       answer: `It fences n − syncFollowers, here four. It prefers the log whose last entry has the highest epoch, and
         among those, the longest.`,
-      marks: [`The formula, and the last entry's epoch before the length.`],
+      marks: [`The formula, and the last entry's epoch before the length. Half a point for that comparison.`],
     };
     return askWhichBreaks(
       draw,
@@ -30,7 +30,8 @@ const manager: ShortAnswerTemplate = {
               server can tell which to reject.`,
           ],
           marks: [
-            `A new epoch and a fenced quorum, and then a Promote that arrives although its reply doesn't.`,
+            `A new epoch and a fenced quorum, and then a Promote that arrives although its reply doesn't. Half a point for
+              a new epoch for which four servers are fenced.`,
             `Two leaders in one epoch, and why fencing can't stop either: a server rejects only older epochs.`,
           ],
           followUp,
@@ -47,7 +48,7 @@ const manager: ShortAnswerTemplate = {
             `A write that is acknowledged with only two copies, as syncFollowers = 1 allows, and three Fenced replies
               from the other servers.`,
             `The manager promotes the most up to date of those three. Then a holder truncates the write when it follows,
-              or a read at the new leader misses it.`,
+              or a read at the new leader misses it. Half a point for a holder that truncates the write.`,
           ],
           followUp,
           mistakes: `Calling it safe because three is a majority.`,
@@ -66,7 +67,8 @@ const manager: ShortAnswerTemplate = {
             replied Following.`,
           reason: `A quorum is already fenced, so the old leader can acknowledge nothing, and the new one has every
             acknowledged write. Until it has a follower, it merely can't acknowledge new ones.`,
-          mark: `The fenced quorum has disarmed the old leader, and the new one acknowledges nothing without a follower.`,
+          mark: `The fenced quorum has disarmed the old leader, and the new one acknowledges nothing without a follower.
+            Half a point for the fenced quorum that disarms the old leader.`,
         },
       ],
     );
@@ -108,19 +110,28 @@ const choosePolicy: ShortAnswerTemplate = {
           answer: `ANY ${count} (${followers.join(", ")}). A write is then on ${count + 1} servers, and usually takes
             ${trips.toSorted((x, y) => x - y)[count - 1]} ms. FIRST ${count} would wait for particular followers as long
             as they are connected, even when they are slow.`,
-          marks: [`ANY ${count} over all four followers, and a reason against FIRST.`],
+          marks: [
+            `ANY ${count} over all four followers, and a reason against FIRST. Half a point for knowing both forms, ANY
+              and FIRST, and what each waits for.`,
+          ],
         },
         {
           ask: `Name the three stages that an entry goes through on a follower. Which is the earliest that meets the
             requirement, and why?`,
           answer: `Written, flushed and applied. The leader need only wait for ${stage}, because ${reason}.`,
-          marks: [`All three stages, in any words, and "${stage}" with its reason.`],
+          marks: [
+            `All three stages, in any words, and "${stage}" with its reason. Half a point for the three stages under the
+              course's names, or PostgreSQL's.`,
+          ],
         },
         {
           ask: `Under your policy, how many servers must a failover fence? Give both things that this number ensures.`,
           answer: `5 − ${count} = ${5 - count}. One of them has each acknowledged write, and the remaining ${count} are
             too few to acknowledge a new one.`,
-          marks: [`Five minus the student's own count, and both reasons.`],
+          marks: [
+            `Five minus the student's own count, and both reasons. Half a point for that number, with the reason that the
+              rest are too few to acknowledge a new write.`,
+          ],
         },
       ],
       mistakes: `Forgetting that the leader has the write too. Fencing "a majority" whatever the policy.`,
@@ -149,36 +160,43 @@ const fencing: ShortAnswerTemplate = {
         is correct, but the servers have a flaw: ${flaw}.`,
       tasks: [
         {
-          ask: `List the steps that a correct server takes when it gets a Fence, and say what its reply contains. Which
-            messages does it treat differently afterward?`,
-          answer: `It durably records the epoch, steps down if it leads, and only then describes its log. From then on
-            it rejects older epochs.`,
-          marks: [`A durable refusal of older epochs, followed by a reply that describes the log.`],
+          ask: `Exactly what does a Fenced reply say about the server's log? How does the manager rank two such replies?`,
+          answer: `It has a summary, which gives the LSN at which each epoch ends. The log whose last entry has the higher
+            epoch is more up to date, and if those epochs are equal, the longer log is.`,
+          marks: [
+            `Where each epoch ends, and a ranking by the last entry's epoch and then by length. Half a point for that
+              ranking.`,
+          ],
         },
         {
-          ask: `Give a run in which these servers lose an acknowledged write. Say how the manager chooses the new
-            leader, and what removes the write.`,
+          ask: `Give a run in which these servers lose an acknowledged write. Say which step of the protocol removes the
+            write.`,
           answer: [
             `The manager can't reach ${a}, and fences the others for epoch ${epoch + 1}. ${b} replies Fenced. ${lapse}`,
             `${a} sends ${ann}'s write to ${c}, which stores it, so ${a} acknowledges it.`,
-            `The manager promotes ${b}, by the replies that it has. ${c} follows ${b}, and truncates the write.`,
+            `The two replies show equal logs, and the manager promotes ${b}. When ${c} gets the Follow, it truncates its
+              log at the divergence point, which removes the write. So does ${a}, once it can be reached.`,
           ],
           marks: [
-            `A write that is stored by a server that has already replied Fenced, a leader that is chosen by the logs in
-              those replies, and a follower that truncates the write.`,
+            `A write that is stored by a server that has already replied Fenced, and a server that truncates the write
+              when it follows a new leader that lacks it. Half a point for the truncation, as the step with which a server
+              starts to follow.`,
           ],
         },
         {
-          ask: `With correct servers, the manager needn't reach ${a}. Explain why, and why that is no longer true if
-            syncFollowers is 0.`,
-          answer: `${a} can't acknowledge a write without a follower, so fencing both followers disarms it, and one of
-            them has each acknowledged write. With syncFollowers = 0, it acknowledges by itself, so a write may be on
-            ${a} alone.`,
-          marks: [`Both halves: a leader that depends on fenced followers, and one that doesn't.`],
+          ask: `With correct servers, the manager gives up on an unanswered Promote. What does it send next, to whom, and
+            why?`,
+          answer: `It asks the coordination service for a new epoch, and then sends every server a Fence, until it has a
+            quorum again. The silent server may already be leading. Fencing disarms it, whereas a second Promote could
+            give one epoch two leaders.`,
+          marks: [
+            `A new epoch from the coordination service, a new round of fencing, and the reason that the silent server may
+              be leading. Half a point for both steps, including where the epoch comes from.`,
+          ],
         },
       ],
-      mistakes: `Thinking that fencing works by telling the old leader to stop. A write that was acknowledged before the
-        Fence, which the replies reveal.`,
+      mistakes: `Ranking logs by length alone. A write that was acknowledged before the Fence, which the replies reveal.
+        Promoting another server on the strength of the old replies.`,
     };
   },
 };
@@ -188,16 +206,18 @@ const staleRead: ShortAnswerTemplate = {
   points: 2,
   make({ shared, random, nodes: [leader, near, far], people: [ann, bob] }) {
     const lsn = random.between(12, 70);
-    const [source, run] = shared.pick([
+    const [source, run, half] = shared.pick([
       [
         `WriteAck`,
         `Monotonic reads. ${bob} writes x as entry ${lsn + 1}, which reaches only ${far}. ${ann} reads the new x there,
           and then, with a minLsn of at most ${lsn}, the old x at ${near}.`,
+        `the refusal and the next try, or for "monotonic reads" with the run`,
       ],
       [
         `ReadReply`,
         `Read-your-writes. ${ann} writes x as entry ${lsn + 1}, which hasn't reached ${near}, and then, with a minLsn of
           at most ${lsn}, reads the old x there.`,
+        `the refusal and the next try`,
       ],
     ] as const);
     return {
@@ -208,16 +228,22 @@ const staleRead: ShortAnswerTemplate = {
           ask: `Name and define the two session guarantees that a correct read router provides.`,
           answer: `Read-your-writes: each read reflects all of the session's earlier completed writes. Monotonic reads:
             each read reflects every write that the session's earlier reads reflected.`,
-          marks: [`Both names and both definitions.`],
+          marks: [
+            `Both names and both definitions. Half a point for monotonic reads, with its name and its definition.`,
+          ],
         },
         {
-          ask: `Which of them does ${ann}'s router violate? Explain with a run, and fix it.`,
-          answer: `${run} The router must keep the highest LSN of both its writes and its reads.`,
-          marks: [`The guarantee by name, a run with a lagging follower, and the fix.`],
+          ask: `Which of them does ${ann}'s router violate? Give a run, and say how it would end with a correct router.`,
+          answer: `${run} A correct router would send a minLsn of ${lsn + 1}. ${near} would refuse the read at once, and
+            the router would try the next server, with the leader last.`,
+          marks: [
+            `The guarantee by name, a run with a lagging follower, and a refusal after which the router tries another
+              server. Half a point for ${half}.`,
+          ],
         },
       ],
       mistakes: `Defining either guarantee as "sees the latest write", whoever made it. Sending every read to the
-        leader, which gives up the followers.`,
+        leader, which gives up the followers. A follower that holds the read until it has caught up.`,
     };
   },
 };
@@ -239,25 +265,32 @@ const divergence: ShortAnswerTemplate = {
       ].sort(),
       tasks: [
         {
-          ask: `Can an entry that ${long} has and ${recent} lacks be an acknowledged write? Argue from the steps of the
-            latest failover, and say how many servers had to take part in it.`,
+          ask: `Can an entry that ${long} has and ${recent} lacks be an acknowledged write? Argue from what the latest
+            failover did, and to how many servers.`,
           answer: `No. The failover fenced 5 − 1 = 4 servers, after which epoch ${epoch} could acknowledge nothing. An
             acknowledged write is on two servers, so one of the four had it, and the most up to date of them became the
             leader. That one began with only ${common} entries, so the later ones weren't acknowledged.`,
           marks: [
-            `No, because fencing four servers both stopped the old epoch and gave the new leader every write that it had
-              acknowledged.`,
+            `No, because four servers were fenced, which both stopped the old epoch and gave the new leader every write
+              that it had acknowledged. Half a point for fencing, by which servers reject the old epoch before the leader
+              is chosen.`,
           ],
         },
         {
-          ask: `Both logs have epoch ${epoch} at LSN ${common}. Which rules of the protocol make them identical up to
+          ask: `How is the divergence point found from any two log summaries? Which rules make the logs identical up to
             there?`,
-          answer: `An epoch has one leader, which uses each LSN once. A follower takes an entry only when it has
-            everything that precedes it in that leader's log.`,
-          marks: [`Both one leader per epoch, and followers that take its entries only in order.`],
+          answer: `Take the highest epoch that is in both summaries, and the lower of its two ends, which here is
+            ${common}. With no such epoch, it is 0. An epoch has one leader, which uses each LSN once, and a follower
+            takes an entry only when it has everything that precedes it in that leader's log.`,
+          marks: [
+            `The lower end of the highest shared epoch, or an equivalent method that uses only where epochs end. It also
+              needs one leader per epoch, and followers that take its entries only in order. Half a point for the
+              method.`,
+          ],
         },
       ],
-      mistakes: `"The higher epoch wins", which is the rule and not the reason for it. Fencing only a majority.`,
+      mistakes: `"The higher epoch wins", which is the rule and not the reason for it. Fencing only a majority. Counting
+        four servers without fencing them. Comparing the logs entry by entry.`,
     };
   },
 };

@@ -7,7 +7,8 @@ const uniqueVersions: ShortAnswerTask = {
   answer: `It is a counter, with the coordinator's ID to break ties. The coordinator chooses a counter above both
     those that it has read and the highest that it has used, and syncs it before sending the row.`,
   marks: [
-    `A counter and an ID, and the coordinator's own highest counter, which is durable before it is used.`,
+    `A counter and an ID, and the coordinator's own highest counter, which is durable before it is used. Half a point for
+      the coordinator's own highest counter, kept on its disk.`,
   ],
 };
 
@@ -36,8 +37,8 @@ const coordinator: ShortAnswerTemplate = {
           marks: [
             `Two writes through the same coordinator, whose read phases find the same counter, so that both the counter
               and the coordinator's ID are equal.`,
-            `Replicas that keep whichever came first, since only a higher version replaces a row, so that read repair
-              never settles it.`,
+            `Replicas that keep whichever came first, since only a higher version replaces a row, so that they go on
+              disagreeing.`,
           ],
           followUp: uniqueVersions,
           mistakes: `Using two coordinators, whose IDs break the tie.`,
@@ -55,7 +56,8 @@ const coordinator: ShortAnswerTemplate = {
           marks: [
             `A repair of an old value whose version beats that of a client's newer write, by its counter or by the
               coordinator's ID.`,
-            `A replica that takes the repair for its higher version, and a later read quorum that returns the old value.`,
+            `A replica that takes the repair for its higher version, and a later read quorum that returns the old value.
+              Half a point for a replica that replaces an acknowledged write with the repair, because of its version.`,
           ],
           followUp: uniqueVersions,
           mistakes: `A run without a competing write, in which the new version does no harm.`,
@@ -109,14 +111,18 @@ const inversion: ShortAnswerTemplate = {
           marks: [
             `An unfinished write, and two reads of ${r} replicas, one after the other, that return the new value and
               then the old.`,
-            `Both explanations: no single instant fits the write, and the repairs can arrive after the second read.`,
+            `Both explanations: no single instant fits the write, and the repairs can arrive after the second read. Half a
+              point for the explanation by instants, or the same argument by real-time order.`,
           ],
         },
         {
-          ask: `Which change to the protocol makes the claim true, with the same W and R? What does it cost?`,
+          ask: `Exactly which change makes the claim true, with the same W and R? What does it cost?`,
           answer: `Write-back, as in ABD: a read returns a row only once ${w} replicas have it, with its original
             version. That can take a second round trip, and a read can now fail for want of a write quorum.`,
-          marks: [`A read that waits until a write quorum has the row, and either cost.`],
+          marks: [
+            `A read that returns a row only once enough replicas have it, and any real cost. A write quorum is enough, and
+              so is N − R + 1, which is ${6 - r}. Half a point for that rule with its number of replicas.`,
+          ],
         },
       ],
       mistakes: `A read that misses an acknowledged write, which these quorums rule out. Two reads that overlap, which
@@ -145,26 +151,31 @@ const tombstone: ShortAnswerTemplate = {
       ],
       tasks: [
         {
-          ask: `How does ${d} carry out the delete, message by message? Exactly what does ${a} store for x afterward?`,
+          ask: `How does ${d} choose a version for the delete? Exactly what does ${a} store for x afterward?`,
           answer: `A read phase asks a quorum for their versions, and finds the counter ${n}. ${d} chooses a counter
             above both that and its own ${used}. The write phase stores a tombstone, which is a row with no value, and
             the version ${version}.`,
           marks: [
-            `A read phase for the version, and then a tombstone with ${d}'s ID and a counter above ${used}.`,
+            `A read phase for the version, and then a tombstone with ${d}'s ID and a counter above ${used}. Half a point
+              for the read phase, which asks a quorum for their versions.`,
           ],
         },
         {
-          ask: `${c} returns, and ${bob} sends ${e} a Get of x. ${a} and ${b} respond first, and ${c} much later.
-            List all that ${e} sends from the first response on, with any versions, and say what each message waits for.`,
-          answer: `After the second response, it tells ${bob} that there is no value. When ${c}'s late response shows
-            the old row, it sends ${c} a ReplicaWrite with the tombstone and its original version, ${version}.`,
+          ask: `${c} returns, and a newer write of x reaches only ${c}. ${bob} then sends ${e} a Get of x. ${a}, ${b} and
+            ${c} respond in that order, all before the timeout. What does ${e} send after each response, and with which
+            version?`,
+          answer: `It sends nothing after the first. After the second, it tells ${bob} that there is no value. After the
+            third, it sends both ${a} and ${b} a ReplicaWrite with ${c}'s row and that row's original version. ${bob} gets
+            no second reply.`,
           marks: [
-            `A reply after two responses, and once the late one arrives, a repair of ${c} alone with the tombstone's own version.`,
+            `One reply, with no value, after two responses. After the late one, repairs of both ${a} and ${b}, with the
+              row's own version. Half a point for those two repairs with that version.`,
           ],
         },
       ],
-      mistakes: `Removing the row. The counter ${n + 1}, which the write that timed out would beat if it turned up.
-        Ignoring the late response, or giving the repair a new version.`,
+      mistakes: `Removing the row. The word "tombstone" earns nothing by itself. The counter ${n + 1}, which the write
+        that timed out would beat if it turned up. Ignoring the late response, waiting for it, or giving the repairs a new
+        version.`,
     };
   },
 };

@@ -1,6 +1,6 @@
 /* Questions for exams, with their model answers. No handout has this file. */
 
-import type { ShortAnswerTemplate } from "#quiz/short-answer.ts";
+import type { ShortAnswerTask, ShortAnswerTemplate } from "#quiz/short-answer.ts";
 
 const ring: ShortAnswerTemplate = {
   name: "05.2/ring",
@@ -16,14 +16,18 @@ const ring: ShortAnswerTemplate = {
           ask: `Define what it means for a consistent hash to be monotone. Show with one hash value that hash mod N isn't.`,
           answer: `When nodes are added, a key may move to a new node, but never from one old node to another. With one
             more node, the hash ${hash} moves from node ${hash % count} to node ${hash % (count + 1)}, and both are old.`,
-          marks: [`The definition, and any hash that moves between two old nodes.`],
+          marks: [
+            `The definition, and any hash that moves between two old nodes. Half a point for the definition.`,
+          ],
         },
         {
           ask: `The number of keys on a node should typically be within about ${percent}% of the average. How do you
             configure the ring? Give a number, and the rule behind it.`,
           answer: `With V virtual nodes each, the typical error is about 1/√V, so V should be about
             ${(100 / percent) ** 2}.`,
-          marks: [`Virtual nodes, and a number that comes from 1/√V.`],
+          marks: [
+            `Virtual nodes, and a number that comes from 1/√V. Half a point for the rule 1/√V with a wrong number.`,
+          ],
         },
       ],
       mistakes: `"Few keys move", which doesn't say where they may go. An error of 1/V.`,
@@ -31,63 +35,97 @@ const ring: ShortAnswerTemplate = {
   },
 };
 
+/** One requirement on the table of orders, with the answers that follow from it. */
+interface SchemeCase {
+  readonly need: string;
+  readonly choice: string;
+  readonly choiceMark: string;
+  readonly rivals: string;
+  /** What earns half a point in the task about the other three schemes. */
+  readonly rivalsHalf: string;
+  readonly followUp: ShortAnswerTask;
+}
+
+function describeScanCase(busyNodes: number, count: number): SchemeCase {
+  return {
+    need: `Reports scan ranges of order numbers, and must not visit every node. A reader who knows an order's number must
+      find it with one request.`,
+    choice: `Key ranges, with salting: put hash(key) mod ${2 * busyNodes} in front of each key, so that the inserts keep
+      ${2 * busyNodes} nodes half busy. Without it, every new order would land in the last shard. In exchange, a scan
+      becomes one scan for each prefix, whose results have to be merged. Clients also need a shard map.`,
+    choiceMark: `Key ranges with a prefix that a reader can compute from the key, any number of prefixes from ${busyNodes}
+      to ${count - 1}, and any one real cost. Half a point for such a prefix, with the reason that new keys would all land
+      in the last shard.`,
+    rivals: `Hash mod N, hash slots and consistent hashing all scatter neighboring keys, so a scan visits every node.`,
+    rivalsHalf: `all three names, with hash slots as a scheme of its own`,
+    followUp: {
+      ask: `A report wants every order from 5000 on. Under your scheme, exactly where does its scanning start and end?`,
+      answer: `There is one scan for each prefix. With the prefix "1/", it starts at "1/5000" and ends before "10", the
+        first string that sorts after every key with that prefix. Without an end, it would run on through the later
+        prefixes.`,
+      marks: [
+        `A scan for each prefix, with an end that takes in all of that prefix's keys and no others. Accept any format of
+          prefix. Half a point for saying that a scan without an end would run into the other prefixes.`,
+      ],
+    },
+  };
+}
+
+function describeMoveCase(count: number): SchemeCase {
+  return {
+    need: `Orders are read only by number. Operators must be able to move a small share of any node's keys to another node
+      of their choice. Shards are never split.`,
+    choice: `Hash slots, with many more slots than nodes, such as ${100 * count}. Hashing spreads the sequential keys, and
+      the table of owners lets an operator move any slot to any node. In exchange, somebody has to store the table and get
+      it to every client. The number of slots is also fixed, and a scan would visit every node.`,
+    choiceMark: `Hash slots, at least several for each node, and any one real cost. Salted ranges with as many prefixes
+      are right too. Half a point for the scheme's name together with its table of owners.`,
+    rivals: `Under hash mod N and consistent hashing, the hash decides which keys move and where to, even if a node is
+      given fewer virtual nodes. Under plain key ranges, every new order lands in the last shard. A student who chose
+      salted ranges is right to say that hash slots work too, and so would a ring whose tokens are placed by hand.`,
+    rivalsHalf: `the reason against consistent hashing, that the hash decides which keys move and where to`,
+    followUp: {
+      ask: `How does rendezvous hashing find a key's node? Would it meet the requirement, and why?`,
+      answer: `It hashes the key together with each node's ID, and picks the node with the highest result. It wouldn't,
+        because the hash decides where every key goes, and there is no table for an operator to edit.`,
+      marks: [
+        `The highest hash of the key with each node's ID, and that the hash leaves an operator no choice. Half a point for
+          the method.`,
+      ],
+    },
+  };
+}
+
 const chooseScheme: ShortAnswerTemplate = {
   name: "05.3/choose-scheme",
   points: 3,
   make({ shared, random }) {
-    const shards = random.between(4, 9);
+    const busyNodes = random.between(4, 9);
     const capacity = 1000 * random.between(2, 5);
-    const count = 10 * shards;
-    const { need, choice, rivals, cost } = shared.pick([
-      {
-        need: `Reports scan ranges of order numbers, and must not visit every node. A reader who knows an order's number
-          must find it with one request.`,
-        choice: `Key ranges, with salting: put hash(key) mod ${2 * shards} in front of each key, so that the inserts
-          keep ${2 * shards} nodes half busy. Any number that is above ${shards} and well below ${count} will do.
-          Without it, every new order would land in the last shard.`,
-        rivals: `Hash mod N, hash slots and consistent hashing all scatter neighboring keys, so a scan visits every node.`,
-        cost: `A scan becomes one scan for each prefix, whose results have to be merged. Clients also need a shard map.`,
-      },
-      {
-        need: `Orders are read only by number. Operators must be able to move a small share of any node's keys to
-          another node of their choice. Shards are never split.`,
-        choice: `Hash slots, with many more slots than nodes. Hashing spreads the sequential keys, and the table of
-          owners lets an operator move any slot to any node. Salted ranges with as many prefixes amount to the same, and
-          are right too.`,
-        rivals: `Under hash mod N and consistent hashing, the hash decides which keys move and where to, even if a node
-          is given fewer virtual nodes. Under plain key ranges, every new order lands in the last shard. A student who
-          chose salted ranges is right to say that hash slots work too, and so would a ring whose tokens are placed by hand.`,
-        cost: `Somebody has to store the table and get it to every client. The number of slots is also fixed, and a scan
-          would visit every node.`,
-      },
+    const count = 10 * busyNodes;
+    const { need, choice, choiceMark, rivals, rivalsHalf, followUp } = shared.pick([
+      describeScanCase(busyNodes, count),
+      describeMoveCase(count),
     ]);
     return {
-      setting: `A table's keys are sequential order numbers. It gets ${shards * capacity} inserts per second, and each
+      setting: `A table's keys are sequential order numbers. It gets ${busyNodes * capacity} inserts per second, and each
         of its ${count} nodes can take ${capacity}. ${need}`,
       tasks: [
         {
           ask: `Choose one of the four partitioning schemes that chapter 5 compares. Name it, and say how you would set it
             up, with a number. Defend it, and say what it costs.`,
-          answer: `${choice} ${cost}`,
-          marks: [
-            `The scheme's name, a number that spreads the writes and meets the requirement, and any one real cost.`,
-          ],
+          answer: choice,
+          marks: [choiceMark],
         },
         {
           ask: `Name the other three schemes. For each, say whether it would work here, and why.`,
           answer: rivals,
           marks: [
-            `All three, each with a requirement that it misses, unless it does work. One reason may serve for several.`,
+            `All three, each with a requirement that it misses, unless it does work. One reason may serve for several.
+              Half a point for ${rivalsHalf}.`,
           ],
         },
-        {
-          ask: `One more node joins. For each of the three schemes that hash their keys, give the share of the keys that
-            moves, as a fraction, and say what a client needs in order to find a key.`,
-          answer: `Under hash mod N, ${count}/${count + 1} of the keys move, and a client needs the number of nodes. Under
-            hash slots, 1/${count + 1} move, and it needs the table of owners. Under consistent hashing, about
-            1/${count + 1} move, and it needs the nodes' IDs.`,
-          marks: [`All three schemes, each with its fraction and what a client needs.`],
-        },
+        followUp,
       ],
       mistakes: `Expecting splits to cure the hot spot of sequential keys. Random prefixes, under which a reader can't
         find a key.`,
@@ -111,7 +149,8 @@ const migration: ShortAnswerTemplate = {
             can't know whether the cutover has happened, so ${target} may have accepted a newer write, which a router with
             the old map would miss at ${source}.`,
           marks: [
-            `The change of the map, a rejected read, and a read at the source that would miss a write at the target.`,
+            `The change of the map, a rejected read, and a read at the source that would miss a write at the target. Half
+              a point for that run, if it says that the source can't know whether the map has changed.`,
           ],
         },
       ],
@@ -141,17 +180,25 @@ const router: ShortAnswerTemplate = {
               or leave that to its retry timer.`
             : `It is copied from the request, so it is the version by which the router sent it. The cached map may
               therefore be out of date, and the router sends the directory one GetMap.`,
-          marks: [`The router's own version at the time of the request, and ${isOld ? "no" : "one"} GetMap.`],
+          marks: [
+            `The router's own version at the time of the request, and ${isOld ? "no" : "one"} GetMap. Half a point for
+              saying that the version is the router's own, copied from its request.`,
+          ],
         },
         {
-          ask: `Later, with the command still pending, a MapReply brings version ${version}. When should the command be
-            sent again, and what would go wrong otherwise?`,
-          answer: `Only when its retry timer fires, since there is nowhere new to try. If ${b} hasn't yet heard that it
-            owns the shard, resending at once would loop through rejection, fetch and resend as fast as the network allows.`,
-          marks: [`Waiting for the timer, because of the loop.`],
+          ask: `Later, with the command still pending, a MapReply brings version ${version}. What does the router do with
+            the command? Give the run that this rule prevents.`,
+          answer: `It leaves the command to its retry timer, since there is nowhere new to try. If ${b} hasn't yet heard
+            that it owns the shard, resending at once would loop through rejection, fetch and resend as fast as the
+            network allows.`,
+          marks: [
+            `Waiting for the timer, and a loop in which the map is current but its server doesn't yet know that it owns
+              the shard. Half a point for a server and a directory that disagree in that way.`,
+          ],
         },
       ],
-      mistakes: `Taking the version for the server's. Fetching the map after every rejection.`,
+      mistakes: `Taking the version for the server's. Fetching the map after every rejection. "Back off to avoid a busy
+        loop", without saying what keeps the loop going.`,
     };
   },
 };

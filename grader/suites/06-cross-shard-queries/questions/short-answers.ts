@@ -22,8 +22,10 @@ const aggregates: ShortAnswerTemplate = {
             algebraic: a summary of fixed size will do, here a sum and a count. ${holistic} is holistic: no summary of
             fixed size will do.`,
           marks: [
-            `Distributive, algebraic and holistic, each with the right aggregate.`,
-            `All three classes are defined by what a shard has to ship.`,
+            `Distributive, algebraic and holistic, each with the right aggregate. Half a point for two of the names, each
+              with the right aggregate.`,
+            `All three classes are defined by what a shard has to ship: its own result, a summary of fixed size, or more
+              than any fixed size. Half a point for the fixed size, as what separates the last two.`,
           ],
         },
         {
@@ -52,18 +54,20 @@ const median: ShortAnswerTemplate = {
     const shipped = isLocal
       ? `Here, each visitor's rows are on one shard, which ships only its top ${limit} medians.`
       : "A visitor's rows can be on any shard, so each ships all its visitors' durations, with their counts.";
+    const least = isLocal
+      ? `only its top ${limit} medians`
+      : "every visitor's durations, with or without counts for repeated ones";
     return {
       setting: `A table of page views is hash-sharded by ${isLocal ? "visitor" : "page"}. A report takes the median
         duration of each visitor's views, over all pages, and lists the ${limit} visitors with the
         highest medians.`,
       tasks: [
         {
-          ask: `Name and define the class of aggregates that the median belongs to. What does each shard ship for this
-            report, if it replies only once?`,
+          ask: `Name and define the class of aggregates that the median belongs to. What is the least that each shard can
+            ship for this report, in a single reply?`,
           answer: `It is holistic: no summary of a fixed size will do. ${shipped}`,
           marks: [
-            `"Holistic" with its meaning, and that a shard ships
-              ${isLocal ? "only finished medians" : "all its durations"}.`,
+            `"Holistic" with its meaning, and that a shard ships ${least}. Half a point for the name with its meaning.`,
           ],
         },
       ],
@@ -88,7 +92,7 @@ const countDistinct: ShortAnswerTemplate = {
             maximum, ${most}, and estimates roughly 2 to that power, or ${2 ** most}.`,
           marks: [
             `Leading zeros of a hash, and 2 to the power of the maximum. Accept a constant factor, or a count that
-              includes the first 1 bit.`,
+              includes the first 1 bit. Half a point for the most leading zeros in any term's hash.`,
           ],
         },
       ],
@@ -109,23 +113,32 @@ const chooseIndex: ShortAnswerTemplate = {
         ${isGlobal ? often : "once an hour"}, and some device changes its address ${isGlobal ? "once an hour" : often}.`,
       tasks: [
         {
-          ask: `Name the two kinds of secondary index for a sharded table. Choose one, and defend it by what a search
-            and a change cost under each.`,
-          answer: `A local index makes a change one atomic write, but a search visits all ${shards} shards. A global one
-            needs about two requests for a search, but a change involves several shards. So choose a
-            ${isGlobal ? "global" : "local"} index.`,
-          marks: [`The right choice, with the costs of both kinds.`],
+          ask: `Name the kind of secondary index that suits this table, and say why. Under the kind for which a change of
+            address takes several writes, what is their order?`,
+          answer: `A ${isGlobal ? "global" : "local"} index. A local one makes a change one atomic write, but a search
+            visits all ${shards} shards. A global one needs about two requests for a search, but a change takes three
+            writes, each of which waits for the one before: add the new entry, change the row, and remove the old entry.`,
+          marks: [
+            `"${isGlobal ? "Global" : "Local"}", with a reason that compares searches with changes, and the three writes
+              in order. Half a point for the three writes in order.`,
+          ],
         },
         {
-          ask: `Only one of the two kinds can suffer from the ABA problem. Show how it would hide a device from a
-            search, and say what prevents it.`,
-          answer: `With a global index, the address changes from A to B, and the removal of A's entry is delayed. It
-            changes back to A, and the old removal then deletes the entry that is needed. To prevent that, entries and
-            removals carry the row's version, and the index ignores an older removal.`,
-          marks: [`A late removal after a change back, and versions as the cure.`],
+          ask: `The order alone isn't enough. Give a run in which a search still misses a device, and the exact rule that
+            prevents it.`,
+          answer: `The address changes from A to B, and the removal of A's entry is delayed. It changes back to A, and the
+            old removal then deletes the entry that is needed. To prevent this ABA problem, additions and removals carry
+            the row's version. An entry keeps the highest that it has been given, and the index ignores a removal with a
+            lower one.`,
+          marks: [
+            `A late removal after a change back, and an index that ignores a removal whose version is older than the
+              entry's. Accept any other run and rule that are correct. Half a point for the late removal after a change
+              back.`,
+          ],
         },
       ],
-      mistakes: `Worrying about a leftover entry, which is harmless because a search checks the row.`,
+      mistakes: `Changing the row first, which hides the device until its entry arrives. Worrying about a leftover entry,
+        which is harmless because a search checks the row.`,
     };
   },
 };

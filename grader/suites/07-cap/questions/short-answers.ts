@@ -9,19 +9,21 @@ const definitions: ShortAnswerTemplate = {
     const minutes = random.between(2, 9);
     const [behavior, availability, consistency] = shared.pick([
       [
-        `${a} answers every request at once with an error`,
-        `No, since an error isn't a response, and ${a} hasn't failed.`,
-        `Yes, since ${a} returns no value that could be stale.`,
+        `${a} keeps every request waiting. The partition heals after ${minutes} minutes, and ${a} then has the others
+          serve those requests`,
+        `No, since every request gets its result in the end, and there is no time limit. Only a partition that never
+          healed would violate it.`,
+        `No. ${a}'s replica is stale for a while, but no client gets an answer from it.`,
       ],
       [
         `${a} rejects writes, and answers reads from its own replica`,
-        `No, since a write at ${a} gets only an error, and ${a} hasn't failed.`,
-        `No, since a read at ${a} can miss a write that the others have completed.`,
+        `Yes, since a write at ${a} gets only an error, and ${a} hasn't failed.`,
+        `Yes, since a read at ${a} can miss a write that the others have completed.`,
       ],
       [
         `${a} takes ${minutes} minutes over each request, and then serves it from its own replica`,
-        `Yes, since the definition has no time limit.`,
-        `No, since a read at ${a} can miss a write that the others have completed.`,
+        `No, since every request gets its result in the end, and there is no time limit.`,
+        `Yes, since a read at ${a} can miss a write that the others completed before it began.`,
       ],
     ] as const);
     return {
@@ -30,26 +32,28 @@ const definitions: ShortAnswerTemplate = {
         effect.`,
       tasks: [
         {
-          ask: `State precisely what availability means in the CAP theorem. Does this store have it during the
-            partition, and why?`,
-          answer: `Every request that a non-failing node receives eventually gets a response, which is a result and not
-            an error. ${availability}`,
+          ask: `State precisely what availability means in the CAP theorem. Can a run like this one violate it, and why?`,
+          answer: `Every request that a non-failing node receives eventually gets a response, which is a result and not an
+            error. Can the run violate it? ${availability}`,
           marks: [
-            `A result for every request at every node that hasn't failed, with no time limit set, and the right verdict.`,
+            `Every request at every node that hasn't failed gets a result, with no time limit, and the right verdict with
+              its reason. The word "eventually" is enough to say that there is no limit. Half a point for a definition
+              that has both the nodes that haven't failed and the lack of a limit.`,
           ],
         },
         {
           ask: `Name and define the consistency model that the theorem means. Judging only by the requests that get a result,
-            does this store have it, and why?`,
+            can such a run violate it, and why?`,
           answer: `It is linearizability: each operation appears to take effect at one instant between its invocation
-            and its response. ${consistency}`,
+            and its response. Can the run violate it? ${consistency}`,
           marks: [
-            `Linearizability (or atomic consistency), a definition that includes real time, and the right verdict.`,
+            `Linearizability (or atomic consistency), a definition that includes real time, and the right verdict with its
+              reason. Half a point for that name with that definition.`,
           ],
         },
       ],
       mistakes: `Availability as uptime, or as a majority that responds. Consistency as replicas that are identical, or
-        as the C of ACID.`,
+        as the C of ACID. Plain "consistency" or "strong consistency" isn't the model's name, and earns nothing.`,
     };
   },
 };
@@ -80,8 +84,9 @@ const proof: ShortAnswerTemplate = {
           answer: `On a network that may lose any number of messages, no read/write register is both linearizable and
             available, meaning that every request to a non-failing node eventually gets a result.`,
           marks: [
-            `Lost messages or a partition, linearizability, and a response from every live node. Forgive a missing
-              "register".`,
+            `Lost messages or a partition, linearizability (or atomic consistency), and a response from every live node.
+              Forgive a missing "register". An answer with plain "consistency" earns nothing. Half a point for
+              linearizability as the guarantee that conflicts with availability.`,
           ],
         },
         {
@@ -90,8 +95,9 @@ const proof: ShortAnswerTemplate = {
             ${b} returns too. ${b} has seen just what it would have seen without the write, so it returns the old value,
             which isn't linearizable. ${remark}`,
           marks: [
-            `A completed write, a later read across the partition, and the point that the reader can't tell this run
-              from one without the write. ${mention}`,
+            `A completed write, a later read across the partition, and the point that the reader can't tell this run from
+              one without the write. A proof without those two runs earns nothing. ${mention} Half a point for the two
+              runs that the reader can't tell apart.`,
           ],
         },
       ],
@@ -127,13 +133,16 @@ const mergeLaws: ShortAnswerTemplate = {
         {
           ask: `State the three laws that a CRDT's merge must obey. Show with numbers which one this merge breaks.`,
           answer: `It must be commutative, associative and idempotent. ${failure}`,
-          marks: [`All three laws, and a counterexample.`],
+          marks: [`All three laws, and a counterexample. Half a point for all three laws.`],
         },
         {
           ask: `The laws aren't enough. What must also hold of every update, and how does an OR-Set's removal meet that?`,
           answer: `An update must only add to the state, so that merging with an older state can't undo it. A removal
             deletes nothing, but records the IDs of the additions that it has seen as canceled.`,
-          marks: [`A state that only grows, and a removal that cancels particular additions.`],
+          marks: [
+            `A state that only grows, and a removal that cancels particular additions. Half a point for a removal that
+              cancels only the additions that its replica has seen.`,
+          ],
         },
       ],
       mistakes: `A set of removed items, under which an item can never be added again.`,

@@ -17,7 +17,10 @@ const happensBefore: ShortAnswerTemplate = {
           answer: `One event happens before another if it is earlier on the same node, if it is the send of a message
             that the other receives, or if a chain of such steps leads from it to the other. Either ${low} happens
             before ${high}, or they are concurrent.`,
-          marks: [`All three clauses of the definition, and exactly those two possibilities.`],
+          marks: [
+            `All three clauses of the definition, and exactly those two possibilities. Half a point for all three
+              clauses.`,
+          ],
         },
       ],
       mistakes: `A definition by the time of day. Concluding that ${low} happens before ${high}, which reverses the
@@ -44,7 +47,10 @@ const causalPast: ShortAnswerTemplate = {
           answer: `It counts that node's events that are the stamped event or happen before it. Each vector is ahead in
             some entry, so e and f are concurrent. Their causal pasts share the lesser count of each node, which makes
             ${x} + ${y} + ${z} = ${x + y + z} events.`,
-          marks: [`A node's events in the causal past, "concurrent", and ${x + y + z}.`],
+          marks: [
+            `A node's events in the causal past, "concurrent", and ${x + y + z}. Half a point for that number, or for an
+              entry that is defined by the causal past or by happens-before.`,
+          ],
         },
       ],
       mistakes: `Counting messages, or all that a node has done so far. Ordering the events by the sums of their entries.`,
@@ -86,12 +92,18 @@ const chooseClock: ShortAnswerTemplate = {
         {
           ask: `Choose one of chapter 8's kinds of clock. State what it guarantees, and one cost or limitation.`,
           answer: choice,
-          marks: [`The clock, its guarantee, and any real cost or limitation.`],
+          marks: [
+            `The clock, its guarantee, and any real cost or limitation. Half a point for the clock's name together with
+              its guarantee.`,
+          ],
         },
         {
           ask: `State the clock condition, and explain why a Lamport clock, which meets it, won't do here.`,
           answer: `If a happens before b, then C(a) < C(b). ${lamport}`,
-          marks: [`The implication in the right direction, and the reason.`],
+          marks: [
+            `The implication in the right direction, and the reason. Half a point for the clock condition, in the right
+              direction.`,
+          ],
         },
       ],
       mistakes: `Wall clocks with NTP, which doesn't bound the skew. Stating the clock condition with "if and only if".`,
@@ -109,15 +121,19 @@ const commitWait: ShortAnswerTemplate = {
       is [100, ${100 + 2 * error}].`;
     const common = {
       marks: [
-        `Two clocks that are within ε of the true time, a T2 that starts after T1 is acknowledged, and a lower timestamp for
-          T2, with numbers that follow from the intervals.`,
+        `Two clocks that are within ε of the true time, a T2 that starts after T1 is acknowledged, and a lower timestamp
+          for T2 that follows from the intervals, in numbers or in terms of ε. Half a point for the right intervals on a
+          fast clock and a slow one.`,
       ],
       followUp: {
         ask: `Name and define the guarantee that is at stake. Argue that the course's own rule provides it.`,
         answer: `External consistency: a transaction that starts after another has finished gets a higher timestamp.
           T1's server waits until earliest has passed its timestamp, so the true time has too. T2 later takes latest,
           which is at least the true time.`,
-        marks: [`The guarantee, and both comparisons with the true time.`],
+        marks: [
+          `The guarantee's name and definition, and both comparisons with the true time. Accept linearizability or strict
+            serializability as the name. Half a point for the name with the definition.`,
+        ],
       },
       mistakes: `Transactions that overlap, which may get either order. A clock that is off by more than ε.`,
     };
@@ -153,7 +169,8 @@ const commitWait: ShortAnswerTemplate = {
             past the timestamp.`,
           reason: `When T1 is acknowledged, the true time is more than ε past its timestamp. The middle of a later
             interval is at most ε behind the true time, so T2's timestamp is higher.`,
-          mark: `Both bounds: on the true time at T1's reply, and on how far T2's timestamp can lag.`,
+          mark: `Both bounds: on the true time at T1's reply, and on how far T2's timestamp can lag. Half a point for a T2
+            whose timestamp is at most ε behind the true time.`,
         },
       ],
     );

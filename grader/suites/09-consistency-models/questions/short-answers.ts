@@ -7,10 +7,11 @@ const tellApart: ShortAnswerTemplate = {
   points: 2,
   make({ shared, random, people: [ann, bob] }) {
     const [x, y] = random.shuffle(["x", "y", "z"]);
-    const [weak, strong, definition, history] = shared.pick([
+    const [weak, strong, half, definition, history] = shared.pick([
       [
         "sequentially consistent",
         "linearizable",
+        "sequential consistency, with one order of all operations that respects program order",
         `Both need one order of all operations in which each read returns the latest write. Sequential consistency makes
           it respect each session's program order, and linearizability also real time.`,
         `${ann} writes ${x} = 1. After that has returned, ${bob} reads ${x} = 0. The read can go first in a sequential
@@ -19,6 +20,7 @@ const tellApart: ShortAnswerTemplate = {
       [
         "causally consistent",
         "sequentially consistent",
+        "either model, if it says what part program order plays",
         `Under causal consistency, a read reflects every write from which a chain of program order and reads of writes
           leads to it. Sequential consistency needs one order of all operations that respects each session's program
           order, and in which each read returns the latest write.`,
@@ -32,12 +34,17 @@ const tellApart: ShortAnswerTemplate = {
         {
           ask: `Define what it means for a history to be ${weak}, and to be ${strong}.`,
           answer: definition,
-          marks: [`Both definitions, precise enough to tell the two apart.`],
+          marks: [
+            `Both definitions, precise enough to tell the two apart. Half a point for a definition of ${half}.`,
+          ],
         },
         {
           ask: `Give a history that is ${weak} but not ${strong}, and explain both halves.`,
           answer: history,
-          marks: [`Any such history, with a reason for each half.`],
+          marks: [
+            `Any such history, with a reason for each half. Half a point for such a history, with the reason that it is
+              ${weak}.`,
+          ],
         },
       ],
       mistakes: `A session that misses its own write, which violates both models.`,
@@ -71,14 +78,18 @@ const sessionGuarantee: ShortAnswerTemplate = {
           ask: `Which of the four session guarantees is violated? Name it and define it.`,
           answer: guarantee,
           marks: [
-            `The name, and a definition that says which earlier writes must be visible with the later one.`,
+            `The name, and a definition that says which earlier writes must be visible with the later one. Half a point
+              for the name.`,
           ],
         },
         {
           ask: `Provide it with a session token. What does the token hold, in what form, and which requests wait for what?`,
           answer: `It holds the ${set}, as a version vector with the highest number for each replica. Each write carries
             that as its dependencies, and the replica applies those first.`,
-          marks: [`The right set, as a vector, and that it is the session's writes that wait.`],
+          marks: [
+            `The right set, as a vector, and that it is the session's writes that wait. Half a point for the right set, as
+              a vector with a number for each replica.`,
+          ],
         },
       ],
       mistakes: `Read your writes or monotonic reads, which restrict only what the session itself sees. A single number,

@@ -25,7 +25,7 @@ const define: ShortAnswerTemplate = {
             Termination: every node that doesn't crash eventually decides. It lacks ${verdict}.`,
           marks: [
             `All three meanings, whatever they are called, and the one that is lacking. Validity may also be given as
-              "if all propose the same value, it is decided".`,
+              "if all propose the same value, it is decided". Half a point for all three meanings alone.`,
           ],
         },
       ],
@@ -55,7 +55,11 @@ const chosen: ShortAnswerTemplate = {
           answer: `${bob}, who has the highest ballot. Ballot ${high} could propose ${bob} only because a majority had
             promised it and reported no vote. Those three then reject ballot ${low}, so ${ann} can have at most two
             votes in it.`,
-          marks: [`${bob}, with an argument from the promises that ballot ${high} must have had.`],
+          marks: [
+            `${bob}, because a majority promised ballot ${high} without reporting ${ann}, and so can never vote in
+              ballot ${low}. Also accept that if ${ann} had been chosen, one of those promises would have reported it.
+              Half a point for saying that none of the promises for ballot ${high} can have reported ${ann}.`,
+          ],
         },
       ],
       mistakes: `${ann}, for having more votes. "The highest ballot wins", which is the rule and not the argument.`,
@@ -85,7 +89,8 @@ const flp: ShortAnswerTemplate = {
           answer: `In the asynchronous model, no deterministic algorithm solves consensus if even one node may crash.
             The claim is false. ${verdict}`,
           marks: [
-            `Asynchronous, deterministic and one possible crash, and that Paxos gives up guaranteed termination.`,
+            `Asynchronous, deterministic and one possible crash, and that Paxos gives up guaranteed termination. Half a
+              point for the theorem with all three assumptions.`,
           ],
         },
       ],

@@ -11,6 +11,9 @@ const electionSafety = "Election Safety: no term has two leaders.";
 const leaderCompleteness = "Leader Completeness: the leader of every later term has each committed entry.";
 const stateMachineSafety = "State Machine Safety: no two servers apply different commands at the same index.";
 
+/** Says how far a run must go, since a damaged log does its harm only later. */
+const harm = `A run ends in harm only once the wrong server leads, or a state machine is in the wrong state.`;
+
 /** Asks which property a run violates, and where its proof breaks down. */
 function askForProperty(property: string, step: string): ShortAnswerTask {
   return {
@@ -19,7 +22,8 @@ function askForProperty(property: string, step: string): ShortAnswerTask {
     answer: `${property} ${step}`,
     marks: [
       `The property's name and meaning, the argument, and the step. Accept another of Raft's properties if the run
-        violates it, and another step if it fails in the student's run.`,
+        violates it, and another step if it fails in the student's run. Half a point for the property's name together
+        with its meaning.`,
     ],
   };
 }
@@ -67,9 +71,12 @@ const completeness: ShortAnswerTemplate = {
               whose leader had the entry, so by Log Matching ${winner} has it too.`,
           ],
           marks: [
-            `A server that is in both the majority that stored the entry and the one that voted.`,
-            `That server had the entry when it voted, with a reason from stale terms or from the rule for truncation.`,
-            `The election restriction, with both of its cases.`,
+            `A server that is in both majorities, and that stored the entry before it voted, since afterward it would
+              have rejected the earlier term. The overlap alone earns nothing.`,
+            `That server still had the entry when it voted, since a follower truncates only at a conflict with a
+              leader's log.`,
+            `The election restriction, with both of its cases. Half a point for comparing last terms and then lengths,
+              with an argument for one of the cases.`,
           ],
         },
         {
@@ -78,7 +85,7 @@ const completeness: ShortAnswerTemplate = {
           marks: [`The claim that becomes false, and why, however the student has numbered the steps.`],
         },
       ],
-      mistakes: `"Majorities overlap, so the leader has it", which earns only the first point. Saying that the winner
+      mistakes: `"Majorities overlap, so the leader has it", which skips every rule of Raft. Saying that the winner
         fetches what it lacks, as in Paxos.`,
     };
   },
@@ -122,7 +129,8 @@ const election: ShortAnswerTemplate = {
           ],
           marks: [
             `A candidate that times out into a new term and then counts a vote from the old one, while that voter is
-              free to back a rival because the term has risen.`,
+              free to back a rival because the term has risen. Half a point for a candidate that counts a vote from its
+              own earlier term.`,
           ],
           followUp: askForProperty(
             electionSafety,
@@ -145,7 +153,8 @@ const election: ShortAnswerTemplate = {
             after the others have elected a new leader.`,
           reason: `The two lead different terms. The old one needs a majority in order to commit a new command, and any
             majority includes a server that has voted in the later term, and so rejects the earlier one.`,
-          mark: `Different terms, and a voter in every majority that rejects the old term.`,
+          mark: `Every majority includes a server that has moved on to the later term, and so rejects the old leader's
+            entries. Half a point for saying that a server rejects a request with a stale term.`,
         },
       ],
     );
@@ -158,14 +167,15 @@ const safeReplicationChanges: readonly SafeChange[] = [
       it removes.`,
     reason: `It accepts requests only from a leader of its own term or a later one. By Leader Completeness, that
       leader has every entry that the follower has committed, so none of those can conflict.`,
-    mark: `Stale terms are rejected, and any other leader has the committed entries.`,
+    mark: `Stale terms are rejected, and any other leader has the committed entries. Half a point for using Leader
+      Completeness, by name or by meaning.`,
   },
   {
     change: `A follower keeps any entries beyond the end of an AppendEntries that has no conflict, even if they
       come from a deposed leader.`,
     reason: `It acknowledges and commits only as far as the request's end, so such entries are neither counted nor
       applied. They are truncated when a request conflicts with them.`,
-    mark: `Both the acknowledgment and the commit index stop at the request's end.`,
+    mark: `Both the acknowledgment and the commit index stop at the request's end. Half a point for either of the two.`,
   },
 ];
 
@@ -179,7 +189,7 @@ const replication: ShortAnswerTemplate = {
     return askWhichBreaks(
       draw,
       `A Raft cluster has the servers ${a}, ${b} and ${c}. ${a} leads term ${t}, and all have committed entries 1 to
-        ${i}. In any AppendEntries, a leader may send fewer entries than it has, even none.`,
+        ${i}. In any AppendEntries, a leader may send fewer entries than it has, even none. ${harm}`,
       [
         {
           change: `A leader raises its commit index to the highest index that a majority of the servers match. It
@@ -192,8 +202,8 @@ const replication: ShortAnswerTemplate = {
               which violates Leader Completeness.`,
           ],
           marks: [
-            `A leader commits an entry from an earlier term, while another server has a conflicting entry from a term in
-              between.`,
+            `A leader commits an entry from an earlier term, while another server has a conflicting entry from a term
+              in between. Half a point for a leader that commits an entry from an earlier term by counting its replicas.`,
             `That server wins an election because its last term is higher than its voter's, and overwrites the entry.`,
           ],
           followUp: askForProperty(
@@ -217,7 +227,8 @@ const replication: ShortAnswerTemplate = {
           ],
           marks: [
             `A follower has a deposed leader's entry beyond the end of a request, and keeps it, because the request
-              passes the consistency check and has no conflict.`,
+              passes the consistency check and has no conflict. Half a point for saying that a follower truncates only
+              at a conflict.`,
             `A leader that could win its election has committed another entry at that index, and its leaderCommit makes
               the follower apply the leftover.`,
           ],
@@ -242,17 +253,17 @@ const safePersistenceChanges: readonly SafeChange[] = [
     reason: `A committed entry is synced on a majority, so the election restriction puts it in every later
       leader's log, whoever knows that it is committed. The server learns the commit index again, and replays the
       same entries into a state machine that the crash has emptied.`,
-    mark: `The election restriction protects the entry without using the commit index, and the server replays its
-      log.`,
+    mark: `The election restriction protects the entry without using the commit index, and the server replays its log.
+      Half a point for the argument from the election restriction.`,
   },
   {
     change: `A leader sends a new entry to its followers just before it syncs it, so a crash can leave them with
       an entry that the leader has lost.`,
-    reason: `The leader counts itself toward a majority only once it has synced. It restarts as a follower, and
-      never leads that term again, so it can't create a different entry with the same index and term. Log Matching
-      still holds.`,
-    mark: `An unsynced copy isn't counted, and a crash ends the leader's term, so no other entry gets that index
-      and term.`,
+    reason: `A leader that crashes restarts as a follower, and never leads that term again, so it can't create a
+      different entry with the same index and term. Log Matching still holds. (As before, it counts its own copy only
+      once that is synced.)`,
+    mark: `A crash ends the leader's time in office for that term, so no other entry gets the same index and term. Half
+      a point for saying that it can never lead that term again.`,
   },
 ];
 
@@ -266,7 +277,7 @@ const persistence: ShortAnswerTemplate = {
     return askWhichBreaks(
       draw,
       `A Raft cluster has the servers ${a} to ${e}, which can crash and restart. ${a} leads term ${t}, and all logs end
-        at index ${i - 1}.`,
+        at index ${i - 1}. ${harm}`,
       [
         {
           change: `A server writes its term to disk only when it casts a vote.`,
@@ -280,7 +291,8 @@ const persistence: ShortAnswerTemplate = {
           ],
           marks: [
             `A server learns of a term without voting in it, acknowledges an entry, restarts, and lets the old leader
-              replace the entry, because that leader's term no longer looks stale.`,
+              replace the entry, because that leader's term no longer looks stale. Half a point for a server that learns
+              of a term from an AppendEntries, and so forgets it in a crash.`,
             `A vote that the election restriction allows, with the logs compared, for a leader that lacks the committed
               entry.`,
           ],
@@ -304,7 +316,7 @@ const persistence: ShortAnswerTemplate = {
           ],
           marks: [
             `A follower replaces a deposed leader's conflicting entry, and its unsynced acknowledgment completes a
-              majority.`,
+              majority. Half a point for a conflict that replaces entries without changing the log's length.`,
             `A vote that the election restriction allows, with the logs compared, for a leader that lacks the committed
               entry.`,
           ],
@@ -334,12 +346,14 @@ const snapshots: ShortAnswerTemplate = {
       answer: `It installs a snapshot that ends after its commit index. It keeps the later entries if its log has the
         snapshot's last index with the same term, and otherwise none.`,
       marks: [
-        `The commit index or the last applied index, and then the term of the entry at the snapshot's last index.`,
+        `The commit index or the last applied index, and then the term of the entry at the snapshot's last index. Half
+          a point for the comparison of the terms at that index.`,
       ],
     };
     return askWhichBreaks(
       draw,
-      `A Raft cluster has the leader ${a} and the followers ${b} and ${c}. All have committed entries 1 to ${i}.`,
+      `A Raft cluster has the leader ${a} and the followers ${b} and ${c}. All have committed entries 1 to ${i}.
+        ${harm}`,
       [
         {
           change: `A follower installs the snapshot in an InstallSnapshot whenever it ends later than the follower's own
@@ -353,7 +367,8 @@ const snapshots: ShortAnswerTemplate = {
           ],
           marks: [
             `A leader that sends a snapshot because its nextIndex for the follower is in the compacted part of its log,
-              and a follower that has applied more than that, and so goes back in time.`,
+              and a follower that has applied more than that, and so goes back in time. Half a point for explaining how
+              the leader's nextIndex comes to be behind what the follower has.`,
           ],
           followUp,
           mistakes: `Comparing with the end of the log, whose entries may be a deposed leader's.`,
@@ -371,7 +386,8 @@ const snapshots: ShortAnswerTemplate = {
           ],
           marks: [
             `A follower discards entries whose acknowledgment counts toward a commit, and the election restriction then
-              lets it vote for a leader that lacks them.`,
+              lets it vote for a leader that lacks them. Half a point for a leader that commits on an acknowledgment of
+              entries that the follower then discards.`,
           ],
           followUp,
           mistakes: `Always keeping the later entries, which may continue an abandoned history.`,
@@ -383,7 +399,8 @@ const snapshots: ShortAnswerTemplate = {
             its own snapshot. It takes only the entries that come after the snapshot.`,
           reason: `A snapshot holds only committed entries. By Leader Completeness, the leader of the follower's current
             term has them all, so the check could only have succeeded.`,
-          mark: `A snapshot covers only committed entries, and a leader that isn't stale has those.`,
+          mark: `A snapshot covers only committed entries, and a leader that isn't stale has those. Half a point for
+            using Leader Completeness, by name or by meaning.`,
         },
       ],
     );

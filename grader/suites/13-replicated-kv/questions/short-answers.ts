@@ -14,7 +14,8 @@ const readIndex: ShortAnswerTemplate = {
       answer: `It covers every command that was committed when the ReadIndex was sent. It says nothing about commands
         that were committed while the ReadState was on its way, or about what the store has applied.`,
       marks: [
-        `Committed commands, as of the sending of the ReadIndex, or of the moment when the leader received it.`,
+        `Committed commands, as of the sending of the ReadIndex, or of the moment when the leader received it. Half a
+          point for either of those moments.`,
       ],
     };
     return askWhichBreaks(
@@ -30,8 +31,9 @@ const readIndex: ShortAnswerTemplate = {
             `${c}'s message arrives, and ${a} returns the old x. That violates linearizability.`,
           ],
           marks: [
-            `A majority's confirmation that is delayed, a new leader that completes a write, and a get that begins after
-              that and shares the old confirmation.`,
+            `A majority's confirmation that is delayed, a new leader that completes a write, and a get that begins
+              after that and shares the old confirmation. Half a point for saying that a confirmation proves only that
+              the server led when it sent the ReadIndex.`,
           ],
           followUp,
           mistakes: `Blaming the first get, which overlaps the write, and may return the old value.`,
@@ -46,7 +48,8 @@ const readIndex: ShortAnswerTemplate = {
           ],
           marks: [
             `A new leader whose log has an acknowledged write that its store hasn't applied, and a ReadState that it
-              gets because a majority confirms that it leads.`,
+              gets because a majority confirms that it leads. Half a point for a new leader whose store is behind its
+              log.`,
           ],
           followUp,
           mistakes: `Using a leader that was deposed before it asked, which gets no ReadState.`,
@@ -58,7 +61,8 @@ const readIndex: ShortAnswerTemplate = {
             the meantime that another server has become the leader.`,
           reason: `The read index covers every write that was acknowledged before the get began, and the server waits
             until it has applied that. Any write that it lacks overlaps the get, which may therefore be ordered first.`,
-          mark: `The read index covers the writes from before the get, and any others are concurrent with it.`,
+          mark: `The read index covers the writes from before the get, and any others are concurrent with it. Half a
+            point for saying that the read index covers every write that was acknowledged before the get began.`,
         },
       ],
     );
@@ -68,42 +72,51 @@ const readIndex: ShortAnswerTemplate = {
 const sessions: ShortAnswerTemplate = {
   name: "13.3/sessions",
   points: 2,
-  make({ shared, random, nodes: [a, b], people: [ann] }) {
+  make({ shared, random, nodes: [a, b], people: [ann, bob] }) {
     const seq = random.between(5, 60);
-    const [flaw, run] = shared.pick([
-      [
-        `only the leader consults the client sessions, when a Request arrives`,
-        `${a} commits ${ann}'s request ${seq}, and crashes without replying. The retry reaches ${b}, the new leader,
-          before it has applied that entry, so ${b} proposes it again, and every store executes it twice.`,
-      ],
-      [
-        `a Restore replaces the keys and values, and leaves everything else as it is`,
-        `${b} is down while request ${seq} is applied, and catches up from a snapshot. A duplicate of the request then
-          commits. ${a} skips it, but ${b} executes it, and the replicas diverge.`,
-      ],
-    ] as const);
+    const { flaw, run, mark } = shared.pick([
+      {
+        flaw: `a compare-and-swap that fails isn't recorded in its client's session`,
+        run: `${bob} holds x. ${ann}'s request ${seq}, a compare-and-swap of x from null, fails, and ${ann} is told so.
+          ${bob} deletes x. A delayed duplicate of request ${seq} then commits. Its seq is above the one in the session,
+          so it is executed, and ${ann} holds x after being told otherwise.`,
+        mark: `The client is told of the failure, the key changes, and a duplicate then commits and succeeds. A retry that
+          succeeds after a lost reply does no harm, and earns nothing. Half a point for a duplicate that gets a second
+          entry in the log, and is executed there because the session's seq is still lower.`,
+      },
+      {
+        flaw: `a Restore replaces the keys and values, and leaves everything else as it is`,
+        run: `${b} is down while ${ann}'s request ${seq} puts x = 1, and ${bob} then puts x = 2. ${b} catches up from a
+          snapshot, and a delayed duplicate of request ${seq} commits. ${a} skips it, but ${b} executes it, so x is 2 on
+          ${a} and 1 on ${b}.`,
+        mark: `A duplicate commits after the snapshot. The other stores skip it, the restored one executes it, and their data
+          or results differ. Half a point for one entry that the other stores skip and the restored one executes, if the
+          run shows no difference.`,
+      },
+    ]);
     return {
-      setting: `A key-value store uses state machine replication, on servers that include ${a} and ${b}. ${ann}'s next
-        request has seq ${seq}. In this version, ${flaw}.`,
+      setting: `The key-value store of chapter 13 runs on servers that include ${a} and ${b}. Its clients are ${ann}, whose
+        next request has seq ${seq}, and ${bob}. In this version, ${flaw}.`,
       tasks: [
         {
-          ask: `In the course's design, what does a client session hold, where does it live, and what are the three
-            cases when it is consulted?`,
-          answer: `It holds the client's latest seq and its result, inside the state machine and its snapshots. When a
-            command is applied, a higher seq is executed, an equal one gets the recorded result, and a lower one changes
-            nothing.`,
-          marks: [`A number and a result that are replicated state, and all three cases.`],
-        },
-        {
-          ask: `Give a run that breaks this version, although its log is correct.`,
-          answer: run,
+          ask: `In the course's design, what does a client session hold, and where does it live? At which point between a
+            request and its reply is it consulted?`,
+          answer: `It holds the client's latest seq and its result, and is part of the state machine on every server. A
+            duplicate goes into the log like any other request, and each store consults the session when it applies the
+            committed command.`,
           marks: [
-            `A request that is in the log twice, and a store that executes it a second time because of this flaw.`,
+            `The latest seq and its result, as part of the replicated state machine, and a check when the command is
+              applied. Half a point for saying that every server checks when it applies the command.`,
           ],
         },
+        {
+          ask: `Give a run in which this version does harm, although its log is correct.`,
+          answer: run,
+          marks: [mark],
+        },
       ],
-      mistakes: `Expecting the log to deduplicate requests. It delivers each entry once, but one request can become two
-        entries.`,
+      mistakes: `A table that the leader consults before it proposes. Expecting the log to deduplicate requests: it delivers
+        each entry once, but one request can become two entries.`,
     };
   },
 };
@@ -130,7 +143,10 @@ const chooseReads: ShortAnswerTemplate = {
               through the log takes a round trip and a disk write.`
             : `ReadIndex, which takes one round trip and uses no clock. A leader whose clock stands still would trust a
               lease that has expired, and a get that goes through the log writes to disk.`,
-          marks: [`The right choice, and a reason against each of the other two.`],
+          marks: [
+            `The right choice, and a reason against each of the other two. Half a point for identifying all three ways:
+              the log, ReadIndex and a lease.`,
+          ],
         },
         {
           ask: `Say what the leader has to establish before it answers a get in your design, and why the answer is then
@@ -141,7 +157,9 @@ const chooseReads: ShortAnswerTemplate = {
             : `A majority still accepts its term, in a round that began after the get arrived, so no other leader had
               committed anything by then. Its store must also have applied the read index.`,
           marks: [
-            `Both a majority that rules out another leader, and a store that has caught up, for the student's own choice.`,
+            `Both a majority that rules out another leader, and a store that has caught up, for the student's own
+              choice. Half a point for the store that has caught up, or for exactly what the majority shows: that it
+              accepted the term after the get arrived, or that it won't vote until the lease ends.`,
           ],
         },
       ],

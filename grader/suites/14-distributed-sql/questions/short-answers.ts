@@ -9,7 +9,9 @@ const wholeTransactions: ShortAnswerTask = {
     reader started after that too. At each key it finds the new version, or else the lock. A lock makes it wait, or
     ask the primary and roll the key forward with the same commit timestamp.`,
   marks: [
-    `All locks precede the reader's start, so it finds a version or a lock, and a lock is settled by the primary.`,
+    `All locks precede the reader's start, so it finds a version or a lock, and a lock makes it wait for the version or
+      roll it forward. Half a point for showing, from the oracle's order, that every lock was taken before the reader
+      started.`,
   ],
 };
 
@@ -53,9 +55,10 @@ const percolator: ShortAnswerTemplate = {
             `${x} holds 100 and ${y} holds ${100 + amount}, which violates atomicity.`,
           ],
           marks: [
-            `Only the secondary's Commit arrives, and another gateway meets the primary's lock and waits out its TTL.`,
+            `Only the secondary's Commit arrives. Another transaction meets the primary's lock, and waits out its TTL
+              or wounds its holder. Half a point for saying that whichever transaction meets the lock resolves it.`,
             `That gateway's Rollback succeeds, because the primary alone decides the outcome, and nothing undoes the
-              secondary.`,
+              secondary. Half a point for saying that the primary alone decides the outcome.`,
           ],
           followUp: wholeTransactions,
           mistakes: `Losing only the secondary's Commit, which lock resolution rolls forward.`,
@@ -67,13 +70,15 @@ const percolator: ShortAnswerTemplate = {
             are still locked.`,
           reason: `The primary's commit is the commit point, and the secondaries' rows are durable in their intents. A
             later reader of ${y} meets the lock, and waits or rolls it forward, so it can't see the old balance.`,
-          mark: `The new row is already in the secondary's intent, and a reader that meets it waits or rolls it forward.`,
+          mark: `The new row is already in the secondary's intent, and a reader that meets it waits or rolls it
+            forward. Half a point for saying that the Prewrite has already stored the new row.`,
         },
         {
           change: `The lock TTL is cut to ${draw.random.between(2, 9)} ms, which is less than a healthy commit takes.`,
           reason: `The TTL decides only when to send the primary a Rollback. Whichever of that and the Commit arrives
             first is final, and both gateways follow it, so a wrong guess costs only a retry.`,
-          mark: `The Rollback and the Commit race at the primary, and the loser is told the outcome, and follows it.`,
+          mark: `The Rollback and the Commit race at the primary, and the loser is told the outcome, and follows it.
+            Half a point for saying that an expired TTL leads only to a Rollback at the primary.`,
         },
       ],
     );
@@ -93,7 +98,8 @@ const resolution: ShortAnswerTemplate = {
       answer: `It sends ${x} a Rollback under the holder's start timestamp, ${ts}. After Aborted, it sends ${y} the
         same. After Committed, it sends ${y} a Commit, with the commit timestamp from that reply.`,
       marks: [
-        `A Rollback at the primary, rather than a query, and both continuations, with the holder's own timestamps.`,
+        `A Rollback at the primary, rather than a query, and both continuations, with the holder's own timestamps. Half
+          a point for the Rollback at the primary.`,
       ],
     };
     return askWhichBreaks(
@@ -111,7 +117,8 @@ const resolution: ShortAnswerTemplate = {
           ],
           marks: [
             `A holder that already has every Prewritten, and whose Commit of the primary still succeeds, because the
-              read left nothing there to stop it. That is the commit point, so the secondary's write is lost.`,
+              read left nothing there to stop it. That is the commit point, so the secondary's write is lost. Half a
+              point for saying that the holder commits its primary without looking at the secondary again.`,
           ],
           followUp,
           mistakes: `A holder that has died before committing, for which this does no harm.`,
@@ -128,7 +135,8 @@ const resolution: ShortAnswerTemplate = {
           ],
           marks: [
             `Prewrites that are sent in parallel, and a late one that still locks the primary, because the read left
-              nothing there to stop it. The holder then commits without the secondary.`,
+              nothing there to stop it. The holder then commits without the secondary. Half a point for saying that the
+              Prewrites are sent in parallel, so that a secondary can be locked first.`,
           ],
           followUp,
           mistakes: `A primary that has already been rolled back, for which this does no harm.`,
@@ -140,7 +148,8 @@ const resolution: ShortAnswerTemplate = {
             is healthy and about to commit.`,
           reason: `Resolving starts with a Rollback at the primary. Whichever of that and the holder's Commit arrives
             first is final, and the loser is told so, and follows it. A hasty gateway causes only retries.`,
-          mark: `The attempt to abort races with the Commit at the primary, which records the winner for good.`,
+          mark: `The attempt to abort races with the Commit at the primary, which records the winner for good. Half a
+            point for saying that resolving starts with a Rollback at the primary.`,
         },
       ],
     );
@@ -162,15 +171,22 @@ const isolation: ShortAnswerTemplate = {
             the anomaly that the difference prevents.`,
           answer: `At both levels, one for ${x} with the new row. At the serializable level, also one for ${y} with no
             row, which is a read lock. It prevents write skew.`,
-          marks: [`A Prewrite without a row for ${y}, at the serializable level only, and write skew.`],
+          marks: [
+            `A Prewrite without a row for ${y}, at the serializable level only, and write skew. Half a point for that
+              Prewrite.`,
+          ],
         },
         {
-          ask: `The transaction is serializable, and has been told Prewritten for all its keys. ${bob}'s has start
-            timestamp ${ts + 1}. What happens to a Get of ${y} from it now, to a Prewrite of ${y} now, and to that
-            Prewrite after ${ann}'s has committed everywhere at ${ts + 2}?`,
-          answer: `The Get is answered, since a read lock can't change the row. The Prewrite is told Locked, since a
-            read lock is exclusive. Afterward it succeeds, since a read lock leaves no version to conflict with.`,
-          marks: [`All three outcomes.`],
+          ask: `The transaction is serializable, and has been told Prewritten for all its keys. ${bob}'s, also
+            serializable, starts at ${ts + 1}, reads ${y}, and updates a third row. Which of its commands, if any, must
+            wait? Can it commit once ${ann}'s has, at ${ts + 2}, and why?`,
+          answer: `Its Get of ${y} is answered, since a read lock can't change the row. Its Prewrite of ${y} must wait,
+            since even two read locks exclude each other. Afterward it succeeds and can commit, since a read lock leaves
+            no version to conflict with.`,
+          marks: [
+            `Only the Prewrite of ${y} waits, and it then succeeds because ${y} has no new version. Half a point for
+              saying that ${bob}'s read lock has to wait for ${ann}'s.`,
+          ],
         },
         {
           ask: `Suppose instead that the Prewrite of ${x} gets WriteConflict. What has the shard compared? What does the
@@ -179,7 +195,8 @@ const isolation: ShortAnswerTemplate = {
             that snapshot, so the gateway rolls back and reports a SerializationFailure. It would run a single request
             again by itself, on a fresh snapshot.`,
           marks: [
-            `A commit timestamp against the start timestamp, and a failure in one case but a retry in the other.`,
+            `A commit timestamp against the start timestamp, and a failure in one case but a retry in the other. Half a
+              point for comparing the commit timestamp of the row's newest version with the start timestamp.`,
           ],
         },
       ],
@@ -197,7 +214,7 @@ const woundWait: ShortAnswerTemplate = {
     const [older, younger] = random.shuffle([ann, bob]);
     return {
       setting: `Two transactions in the course's Percolator database each hold a lock that the other needs. Both
-        gateways are healthy.`,
+        gateways are healthy, and every lock is for a write.`,
       table: [
         `${older}   startTs ${ts + 9}   priorityTs ${ts}   holds A (its primary) and C, needs D`,
         `${younger}   startTs ${ts + 4}   priorityTs ${ts + 4}   holds B (its primary) and D, needs C`,
@@ -208,16 +225,25 @@ const woundWait: ShortAnswerTemplate = {
           answer: `${older}'s transaction is older, by priorityTs, so its gateway at once sends a Rollback to B, the
             primary of ${younger}'s. When that is answered Aborted, it sends one to D, and prewrites D again.
             ${younger}'s gateway waits, learns of the abort, and retries.`,
-          marks: [`${older} wounds ${younger} by a Rollback that goes to B first, while ${younger} waits.`],
+          marks: [
+            `${older} wounds ${younger} by a Rollback that goes to B first, while ${younger} waits. Half a point for a
+              Rollback that goes to the victim's primary before the contested key.`,
+          ],
         },
         {
-          ask: `Argue that wound-wait can't deadlock, and explain why it doesn't go by startTs.`,
-          answer: `Only a younger transaction waits for an older one, so the waits can't form a cycle. A retry gets a
-            new startTs, so going by that would make it the youngest each time, and it could starve.`,
-          marks: [`Both the impossibility of a cycle, and starvation.`],
+          ask: `In another run, ${younger}'s transaction doesn't need C. It commits at ${ts + 10}, but its gateway
+            stalls with D still locked. What does ${older}'s gateway do about D, and what becomes of its own attempt?`,
+          answer: `Its Rollback to B is answered Committed, so it sends D a Commit with the timestamp ${ts + 10}. That
+            version is newer than its own startTs, ${ts + 9}, so its Prewrite of D gets WriteConflict, and it has to
+            start over.`,
+          marks: [
+            `It learns the outcome from B, rolls D forward, and then meets a write conflict there. Half a point for
+              learning the outcome from B and committing D on the holder's behalf.`,
+          ],
         },
       ],
-      mistakes: `Letting the older transaction wait. Removing the lock without settling the outcome at the primary.`,
+      mistakes: `Letting the older transaction wait. Removing the lock without settling the outcome at the primary.
+        Undoing a transaction that has passed its commit point.`,
     };
   },
 };

@@ -18,21 +18,27 @@ const freshReports: ShortAnswerTemplate = {
         for the column store. A report ${need}.`,
       tasks: [
         {
-          ask: `Define change data capture. What must the column store do so that no crash or duplicate makes it lose or
-            repeat a change?`,
-          answer: `It is exporting a database's log as a stream of row changes. The column store applies only the entry
-            after its position, and saves the new position in one atomic write with the data.`,
-          marks: [`Following the log in order, and a position that is saved atomically with the data.`],
+          ask: `A change to one row reaches the column store. In chapter 15's design, where does it go, and in what
+            layout? What does that add to each report's work, and until when?`,
+          answer: `It is appended to the delta store, still as a row, and the compressed row groups are left alone.
+            Every report reads the whole delta store, and uses its rows in place of those in the row groups. Once the
+            delta store reaches a threshold, a merge writes it into the row groups, and empties it.`,
+          marks: [
+            `A separate area that holds rows, which every report reads and lets override the columns, until a merge.
+              Half a point for saying that the change stays in the form of a row, which reports have to read as well.`,
+          ],
         },
         {
           ask: `Should reports use a read index? Say how that works, and defend your choice.`,
           answer: `With one, a report first asks the row store for its position, and waits until the column store has
             reached it. ${choice}`,
-          marks: [`The mechanism, and the choice with its reason.`],
+          marks: [
+            `The mechanism, and the choice with its reason. Half a point for the mechanism: the report gets the row
+              store's position, and waits for the column store to reach it.`,
+          ],
         },
       ],
-      mistakes: `Having the application write to both stores. Letting the column store judge by itself whether it is up
-        to date.`,
+      mistakes: `Updating each column in place. Letting the column store judge by itself whether it is up to date.`,
     };
   },
 };

@@ -8,24 +8,38 @@ const chooseEngine: ShortAnswerTemplate = {
   make({ random }) {
     const often = `${1000 * random.between(20, 90)} times a second`;
     const isWriteHeavy = random.chance(0.5);
+    const compactions = random.between(3, 6);
+    const choice = isWriteHeavy
+      ? `Compact lazily: each compaction rewrites a flood of data, and only a few reads pay for the extra files.`
+      : `Compact eagerly: there is little data to rewrite, and a flood of reads gains from having fewer files.`;
     return {
-      setting: `A store on an LSM tree is written ${isWriteHeavy ? often : "a few times a second"}, and read
-        ${isWriteHeavy ? "a few times a second" : often}. Its disk's time is scarce, but there is plenty of space.`,
+      setting: `Chapter 16's LSM tree runs on one machine. It is written
+        ${isWriteHeavy ? often : "a few times a second"}, and read ${isWriteHeavy ? "a few times a second" : often}. Its
+        disk's time is scarce, but there is plenty of space.`,
       tasks: [
         {
-          ask: `Say where a write goes before it is acknowledged, and where a read looks, in order.`,
-          answer: `A write is synced to the write-ahead log, and put in the memtable. A read tries the memtable, and
-            then the SSTables from newest to oldest, until it finds a value or a tombstone.`,
-          marks: [`The log and the memtable for a write, and newest first for a read.`],
+          ask: `A key is deleted. When may a compaction drop the last trace of it, and what could go wrong if it did so
+            sooner?`,
+          answer: `The delete is a tombstone, which may go only when no older SSTable outside the compaction has a
+            value for the key. Otherwise a read, which goes from the newest file to the oldest, would find that value
+            again.`,
+          marks: [
+            `No older file outside the compaction may hold the key, or else the old value comes back. Also accept that
+              the compaction must include all the older files. Half a point for either form of the condition.`,
+          ],
         },
         {
-          ask: `Should this store compact eagerly or lazily? Defend your choice by what each costs.`,
-          answer: `${isWriteHeavy ? "Lazily" : "Eagerly"}. Eager compaction rewrites the same data again and again,
-            which is write amplification. Lazy compaction leaves more files for each read to search.`,
-          marks: [`The choice, with both costs.`],
+          ask: `How many times is a value written to disk if it survives ${compactions} compactions? Which reads must
+            search every SSTable? Argue from both answers how often this store should compact.`,
+          answer: `${compactions + 2} times: to the write-ahead log, in the flush, and in each compaction. A slice must
+            search every SSTable, and so must a read of a key that is in none of them, or only in the oldest. ${choice}`,
+          marks: [
+            `The count, one such kind of read, and a choice that weighs the two costs for this workload. Half a point
+              for the count, with both the log and the flush.`,
+          ],
         },
       ],
-      mistakes: `Reads that search the log. Updates that change an SSTable in place.`,
+      mistakes: `Dropping a tombstone at its first compaction, or after a fixed time. Forgetting the write-ahead log.`,
     };
   },
 };

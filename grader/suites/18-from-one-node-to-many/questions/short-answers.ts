@@ -30,14 +30,16 @@ const chooseStage: ShortAnswerTemplate = {
     return {
       setting: `${ann}'s database is on one server, which is ${busy}% busy and a tenth full. Restoring it from a backup
         takes ${random.between(2, 4)} hours. If the server is destroyed, the RPO is ${rpo} and the RTO is ${rto}. A
-        colleague proposes moving to a sharded database with transactions across shards.`,
+        colleague proposes moving to the last of chapter 18's four stages.`,
       tasks: [
         {
-          ask: `Judge the proposal. Which is the earliest of chapter 18's four stages that will do, set up how? Argue
-            from both objectives.`,
-          answer: `Nothing calls for shards, since neither the writes nor the data have outgrown a machine. ${choice}`,
+          ask: `What would justify that stage? Which is the earliest that will do, set up how? Argue from both
+            objectives.`,
+          answer: `Transactions across shards are for data or writes that have outgrown a machine, when no shard key
+            keeps related changes together. ${choice}`,
           marks: [
-            `This design, by any name, with the RPO used as a limit on lost data, and the RTO as one on downtime.`,
+            `Related changes that no shard key keeps together, and this design, by any name, with the RPO used as a
+              limit on lost data, and the RTO as one on downtime. Half a point for what would justify the last stage.`,
           ],
         },
         {
@@ -46,7 +48,10 @@ const chooseStage: ShortAnswerTemplate = {
           answer: `It reads the old store, writes that row back to the new one with PutIfNewer, and only then replies.
             Otherwise it could show a write that is only half done, and a later read at a gateway in the phase new would
             return the older value.`,
-          marks: [`The write-back before the reply, and a later read from the new store that goes backward.`],
+          marks: [
+            `The write-back before the reply, and a later read from the new store that goes backward. Half a point for
+              writing the row back to the new store before replying.`,
+          ],
         },
       ],
       mistakes: `Swapping the two objectives. Sharding for availability. Reading both stores and comparing them.`,

@@ -24,24 +24,26 @@ const oracle: ShortAnswerTemplate = {
         faster, a colleague changes it so that ${design}.`,
       tasks: [
         {
-          ask: `Define serializability and strict serializability. Which property must the oracle's timestamps have for
-            the second?`,
-          answer: `The committed transactions behave as if they had run one at a time, and for the second, in an order
-            in which one that finished before another began comes first. Each timestamp must be unique, and above every
-            one that a client had received when it was requested.`,
-          marks: [`A serial order, real time, and timestamps that are fresh.`],
+          ask: `Give a run of two transactions that this design breaks, and say why the second reads what it does. Name
+            and state the guarantee that is lost.`,
+          answer: `${run} ${bob}'s snapshot has only the versions committed up to that number, so it lacks the finished
+            deposit. That violates strict serializability: the transactions must behave as if they had run one at a
+            time, in an order in which one that finished before another began comes first.`,
+          marks: [
+            `A later transaction whose start timestamp is below an earlier one's commit timestamp, so that its snapshot
+              lacks the write, and strict serializability (also called external consistency). Half a point for that
+              guarantee's name together with its meaning.`,
+          ],
         },
         {
-          ask: `Give a run of two transactions that this design breaks. Say what the second one reads, and why. If a
-            correct oracle batches requests through its log, when does it choose their numbers, and which requests may a
-            batch serve?`,
-          answer: `${run} ${bob}'s snapshot has only the versions committed up to that number, so it lacks the finished
-            deposit. A correct oracle chooses the numbers when it applies the batch's entry, and gives them only to
-            requests that were waiting when the batch was sent.`,
+          ask: `The course's oracle saves work by batching. At what moment does a request get its number, and which
+            requests may share a batch?`,
+          answer: `A batch is one entry in the oracle's log, and the numbers are chosen when that entry is applied. It
+            serves only the requests that were already waiting when it was sent.`,
           marks: [
-            `A later transaction whose snapshot lacks an earlier commit, numbers that are chosen when an entry is
-              applied, and no request that joins a batch after it was sent. Accept another way of batching that keeps
-              timestamps fresh.`,
+            `Numbers that are chosen when an entry is applied, and no request that joins a batch after it was sent.
+              Accept another way of batching that keeps timestamps fresh. Half a point for choosing the numbers when the
+              entry is applied.`,
           ],
         },
       ],
@@ -64,7 +66,7 @@ const snapshot: ShortAnswerTemplate = {
         commits.`,
       marks: [
         `The same replies to all future commands, and any three of locks, old versions, rollback records and commit
-          records, in any words.`,
+          records, in any words. Half a point for the condition about replies.`,
       ],
     };
     return askWhichBreaks(
@@ -84,7 +86,8 @@ const snapshot: ShortAnswerTemplate = {
           ],
           marks: [
             `A Rollback that overtakes its Prewrite and is answered Aborted, a restored replica that grants that
-              Prewrite, and then half a commit, or replicas that disagree about the lock.`,
+              Prewrite, and then half a commit, or replicas that disagree about the lock. Half a point for saying that
+              such a Rollback leaves a record, which is what refuses the late Prewrite.`,
           ],
           followUp,
           mistakes: `A Rollback that arrives after the Prewrite, which this snapshot keeps. A Prewrite that nobody goes
@@ -122,7 +125,10 @@ const exactlyOnce: ShortAnswerTemplate = {
             gateway know that they belong to one transaction?`,
           answer: `The first reads ${ann}'s session row. The second has the payment, and writes ${seq} to that row. They
             are the steps of an interactive transaction: the second names the startTs that the first reported.`,
-          marks: [`A read of the session, a write of it along with the payment, and one startTs for both.`],
+          marks: [
+            `A read of the session, a write of it along with the payment, and one startTs for both. Half a point for
+              saying that the second Execute names the startTs of the first.`,
+          ],
         },
         {
           ask: `${a}'s transaction starts at timestamp ${ts}, and ${b}'s at ${ts + 1}. ${a}'s commits at ${ts + 2}, and
@@ -131,14 +137,20 @@ const exactlyOnce: ShortAnswerTemplate = {
           answer: `The session row. Its Prewrite conflicts with the version at ${ts + 2}. A gateway doesn't
             retry a step that names its startTs, since its application has acted on that snapshot. It reports a
             SerializationFailure.`,
-          marks: [`A write conflict on the session row, and no retry because the snapshot has been seen.`],
+          marks: [
+            `A write conflict on the session row, and no retry because the snapshot has been seen. Half a point for the
+              reason why the gateway doesn't retry.`,
+          ],
         },
         {
           ask: `${b} then starts a new transaction for the same Transact. Which value does it keep from the failed one,
             and what is that value for? What does its reply to ${ann} contain?`,
           answer: `It keeps ${ts + 1} as the priorityTs, so that the payment keeps its age for wound-wait. It reads the
             session again, finds ${seq}, and reports success with null for the results, which the session doesn't keep.`,
-          marks: [`Success without results, and the first startTs as the priority.`],
+          marks: [
+            `Success without results, and the first startTs as the priority. Half a point for keeping the first startTs
+              as the priority for wound-wait.`,
+          ],
         },
       ],
       mistakes: `A table of requests in a node's memory, which the other node can't see. Relying on a conflict over the
@@ -166,14 +178,20 @@ const commitPoint: ShortAnswerTemplate = {
             ${hasSpread ? "Either follower has that entry, and commits it as leader." : "That entry is lost."} The next
             transaction to meet ${y}'s lock sends a Rollback to ${x}, is told
             ${hasSpread ? `Committed, and rolls ${y} forward` : `Aborted, and rolls ${y} back`}.`,
-          marks: [`The commit point, the outcome, and a later transaction that learns it from the primary.`],
+          marks: [
+            `The commit point, the outcome, and a later transaction that learns it from the primary. Half a point for a
+              later transaction that meets the lock, and learns the outcome from the primary.`,
+          ],
         },
         {
           ask: `Both Raft and two-phase commit make nodes agree. Explain why neither could do the other's job here.`,
           answer: `A group's replicas hold the same data, so a majority can speak for the rest. Two-phase commit among
             them would stop whenever one was down. Groups hold different data, so a majority of them mustn't outvote one
             that can't lock its row.`,
-          marks: [`A majority for the same data, and unanimity for different data.`],
+          marks: [
+            `A majority for the same data, and unanimity for different data. Half a point for saying that groups hold
+              different data, so that a majority of them can't speak for the rest.`,
+          ],
         },
       ],
       mistakes: `Placing the commit point at the gateway, or at the leader's append. Expecting a recovery process to
