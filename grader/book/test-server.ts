@@ -120,7 +120,7 @@ export async function turnToPage(page: Page, title: string): Promise<void> {
 /** Opens the editor at a part's last step, where no earlier step's pass hides a failure, and starts grading. */
 export async function gradePart(page: Page, part: string): Promise<void> {
   // The link is clicked by script, because its page may be hidden.
-  await page.locator(`[data-part="${part}"] .your-turn`).dispatchEvent("click");
+  await page.locator(`.your-turn[data-editor="${part}"]`).dispatchEvent("click");
   await page.locator("body.writing #page-title", { hasText: part }).waitFor();
   const lastStep = page.locator(`[data-step-of="${part}"] h3`).last();
   if (await lastStep.count()) await page.evaluate(`location.hash = "${await lastStep.getAttribute("id")}"`);

@@ -9,6 +9,7 @@ import type { RenderedPage } from "./markdown.tsx";
 import { buildDefaultPath, OptionalNote } from "./path.tsx";
 import {
   type ChapterPage,
+  hasSteps,
   readHeading,
   splitChapter,
   splitGlossary,
@@ -78,8 +79,10 @@ export function renderChapterPage(
 function Article({ course, chapter, pages, page, title }: ArticleProps) {
   const index = pages.indexOf(page);
   const isFirst = index === 0;
-  const part = chapter.parts.find((candidate) => candidate.part === page.part);
   const following = pages[index + 1];
+  const lessonPage = page.continues ? (pages[index - 1] as ChapterPage) : page;
+  const lessonPart = chapter.parts.find((candidate) => candidate.part === lessonPage.part);
+  const hasLastStep = page.continues ? hasSteps(page) : !(following?.continues && hasSteps(following));
   const isCoreEnd = following?.title === goingFurtherHeading && isOptional(course, chapter, following);
   const deadlines = listChapterDeadlines(course[0]?.path, chapter.name);
   return (
@@ -90,14 +93,14 @@ function Article({ course, chapter, pages, page, title }: ArticleProps) {
       hidden={isFirst ? undefined : "until-found"}
       data-title={isFirst ? title : `${formatPageTitle(page)} · ${chapter.title}`}
       data-heading={isFirst ? undefined : formatPageTitle(page)}
-      data-part={part?.part}
+      data-part={page.continues ? undefined : lessonPart?.part}
       data-continues={page.continues}
     >
       {/* The chapter's own <h1> is hidden with its first page. */}
       {!isFirst && (
         <p class="eyebrow" role="heading" aria-level={1}>
           {formatChapterTitle(chapter)}
-          {formatPlace(pages, page)}
+          {formatPlace(pages, lessonPage)}
           {isOptional(course, chapter, page) && <span class="path-note"> · Optional</span>}
         </p>
       )}
@@ -116,7 +119,7 @@ function Article({ course, chapter, pages, page, title }: ArticleProps) {
           <PageList course={course} chapter={chapter} pages={pages.slice(1)} />
         </>
       )}
-      {part && <YourTurn {...part} />}
+      {lessonPart && hasLastStep && <YourTurn {...lessonPart} />}
       <div class="pager">
         {listPagerLinks(course, chapter, pages, index, -1).map((link) => renderPagerLink(link, "prev"))}
         {listPagerLinks(course, chapter, pages, index, 1).map((link) => renderPagerLink(link, "next"))}

@@ -70,12 +70,19 @@ function nameCorePage(section: string): Pick<ChapterPage, "label" | "title"> | u
   return { label: isReading ? "Reading" : recapHeading, title };
 }
 
+const stepTag = '<div class="lesson-step"';
+
+/** Returns whether a page has any steps of a lesson. */
+export function hasSteps(page: ChapterPage): boolean {
+  return page.html.includes(stepTag);
+}
+
 /** With its diagrams, traces and answer, a step takes about 1,900 pixels on a phone. */
 const maxStepsPerPage = 8;
 
 /** Continues a long lesson on a second page. If its steps fill the first, that has what follows them, and if they overflow it, half of them too. */
 function splitLesson(page: ChapterPage): ChapterPage[] {
-  const steps = [...page.html.matchAll(/<div class="lesson-step"/g)];
+  const steps = [...page.html.matchAll(new RegExp(stepTag, "g"))];
   const continueAt = (index: number, title: string, html: string): ChapterPage[] => [
     { ...page, html: page.html.slice(0, index) },
     {
@@ -90,7 +97,11 @@ function splitLesson(page: ChapterPage): ChapterPage[] {
   if (steps.length > maxStepsPerPage) {
     const { index } = steps[Math.ceil(steps.length / 2)]!;
     const title = `${page.label} ${page.title}, continued`;
-    const heading = renderBlock(<h2 id={`${page.id}-continued`}>{title}</h2>);
+    const heading = renderBlock(
+      <h2 id={`${page.id}-continued`}>
+        <span class="number">{page.label}</span> {page.title}, continued
+      </h2>,
+    );
     return continueAt(index, title, heading + page.html.slice(index));
   }
   const reflection = [...page.html.matchAll(/<h3 id=".*?<\/h3>/gs)].find(
