@@ -308,7 +308,7 @@ function Choices({ question, isKey, source }: QuestionBodyProps<ChoiceQuestion>)
           <p>
             <b>Answer {toLetter(question.answer)}.</b> {question.explanation} {source}
           </p>
-          <TraceRun text={question.next} />
+          {question.run.length > 0 && <TraceRun text={question.next} />}
         </div>
       )}
     </>

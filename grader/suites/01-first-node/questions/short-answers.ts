@@ -139,7 +139,7 @@ const systemModel: ShortAnswerTemplate = {
             Crash-recovery: a node may halt and restart, and keeps only its durable state.`,
           marks: [
             `Both names, with bounds that hold only from some unknown time on, and a restart that keeps only durable
-              state. Half a point for partial synchrony, with its name and its definition.`,
+              state. Half a point for either model, with its name and its definition.`,
           ],
         },
         {

@@ -17,7 +17,7 @@ const upOrOut: ShortAnswerTemplate = {
         that serves ${single} requests per second. Only throughput matters.`,
       tasks: [
         {
-          ask: `Which do you choose? Defend your choice with an estimate.`,
+          ask: `Write down the law, use it to estimate the cluster's throughput, and choose.`,
           answer: `X(n) = λn / (1 + α(n − 1) + βn(n − 1)), which is about ${Math.round(cluster)} for n = ${count}. So
             choose ${cluster > single ? "the cluster" : "the large machine"}.`,
           marks: [

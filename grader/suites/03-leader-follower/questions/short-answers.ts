@@ -184,8 +184,8 @@ const fencing: ShortAnswerTemplate = {
           ],
         },
         {
-          ask: `With correct servers, the manager gives up on an unanswered Promote. What does it send next, to whom, and
-            why?`,
+          ask: `With correct servers, the manager gives up on an unanswered Promote. Which messages does it send before
+            its next Promote, to whom, and why?`,
           answer: `It asks the coordination service for a new epoch, and then sends every server a Fence, until it has a
             quorum again. The silent server may already be leading. Fencing disarms it, whereas a second Promote could
             give one epoch two leaders.`,
@@ -233,7 +233,8 @@ const staleRead: ShortAnswerTemplate = {
           ],
         },
         {
-          ask: `Which of them does ${ann}'s router violate? Give a run, and say how it would end with a correct router.`,
+          ask: `Which of them does ${ann}'s router violate? Give a run. With a correct router, what would the
+            follower do with that read, and what would the router do next?`,
           answer: `${run} A correct router would send a minLsn of ${lsn + 1}. ${near} would refuse the read at once, and
             the router would try the next server, with the leader last.`,
           marks: [

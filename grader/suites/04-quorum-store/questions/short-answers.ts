@@ -95,7 +95,7 @@ const inversion: ShortAnswerTemplate = {
     const [holder, ...others] = random.shuffle(nodes);
     const list = (names: readonly unknown[]) => names.join(", ");
     return {
-      setting: `A Dynamo-style store has the replicas ${nodes[0]} to ${nodes[4]}, with W = ${w}, R = ${r} and read
+      setting: `Chapter 4's store has the replicas ${nodes[0]} to ${nodes[4]}, with W = ${w}, R = ${r} and read
         repair. Its vendor claims that it is linearizable.`,
       tasks: [
         {
@@ -111,8 +111,8 @@ const inversion: ShortAnswerTemplate = {
           marks: [
             `An unfinished write, and two reads of ${r} replicas, one after the other, that return the new value and
               then the old.`,
-            `Both explanations: no single instant fits the write, and the repairs can arrive after the second read. Half a
-              point for the explanation by instants, or the same argument by real-time order.`,
+            `Both explanations: no single instant fits the write, and the repairs can be late or lost, or miss the
+              replicas that the second read uses. Half a point for the explanation by instants, or the same argument by real-time order.`,
           ],
         },
         {
@@ -120,8 +120,8 @@ const inversion: ShortAnswerTemplate = {
           answer: `Write-back, as in ABD: a read returns a row only once ${w} replicas have it, with its original
             version. That can take a second round trip, and a read can now fail for want of a write quorum.`,
           marks: [
-            `A read that returns a row only once enough replicas have it, and any real cost. A write quorum is enough, and
-              so is N − R + 1, which is ${6 - r}. Half a point for that rule with its number of replicas.`,
+            `A read that returns a row only once a write quorum has it, and any real cost. Also accept N − R + 1
+              replicas, which is ${6 - r}. Half a point for that rule without a cost.`,
           ],
         },
       ],
@@ -161,9 +161,9 @@ const tombstone: ShortAnswerTemplate = {
           ],
         },
         {
-          ask: `${c} returns, and a newer write of x reaches only ${c}. ${bob} then sends ${e} a Get of x. ${a}, ${b} and
-            ${c} respond in that order, all before the timeout. What does ${e} send after each response, and with which
-            version?`,
+          ask: `${c} returns, and a write of x that is newer than the delete reaches only ${c}. ${bob} then sends ${e} a
+            Get of x. ${a}, ${b} and ${c} respond in that order, all before the timeout. What does ${e} send after each
+            response, and with which version?`,
           answer: `It sends nothing after the first. After the second, it tells ${bob} that there is no value. After the
             third, it sends both ${a} and ${b} a ReplicaWrite with ${c}'s row and that row's original version. ${bob} gets
             no second reply.`,

@@ -54,13 +54,14 @@ function describeScanCase(busyNodes: number, count: number): SchemeCase {
       ${2 * busyNodes} nodes half busy. Without it, every new order would land in the last shard. In exchange, a scan
       becomes one scan for each prefix, whose results have to be merged. Clients also need a shard map.`,
     choiceMark: `Key ranges with a prefix that a reader can compute from the key, any number of prefixes from ${busyNodes}
-      to ${count - 1}, and any one real cost. Half a point for such a prefix, with the reason that new keys would all land
+      to ${count - 1}, and why scans stay on few nodes. Half a point for such a prefix, with the reason that new keys would all land
       in the last shard.`,
     rivals: `Hash mod N, hash slots and consistent hashing all scatter neighboring keys, so a scan visits every node.`,
     rivalsHalf: `all three names, with hash slots as a scheme of its own`,
     followUp: {
-      ask: `A report wants every order from 5000 on. Under your scheme, exactly where does its scanning start and end?`,
-      answer: `There is one scan for each prefix. With the prefix "1/", it starts at "1/5000" and ends before "10", the
+      ask: `A report wants every order from 000000005000 on. Under your scheme, exactly where does its scanning start and
+        end?`,
+      answer: `There is one scan for each prefix. With the prefix "1/", it starts at "1/000000005000" and ends before "10", the
         first string that sorts after every key with that prefix. Without an end, it would run on through the later
         prefixes.`,
       marks: [
@@ -78,14 +79,15 @@ function describeMoveCase(count: number): SchemeCase {
     choice: `Hash slots, with many more slots than nodes, such as ${100 * count}. Hashing spreads the sequential keys, and
       the table of owners lets an operator move any slot to any node. In exchange, somebody has to store the table and get
       it to every client. The number of slots is also fixed, and a scan would visit every node.`,
-    choiceMark: `Hash slots, at least several for each node, and any one real cost. Salted ranges with as many prefixes
-      are right too. Half a point for the scheme's name together with its table of owners.`,
+    choiceMark: `Hash slots by any name, at least several for each node, and a table of owners that an operator can
+      edit. Salted ranges with enough prefixes, and several shards for each node, are right too. Half a point for the
+      scheme's name together with its table of owners.`,
     rivals: `Under hash mod N and consistent hashing, the hash decides which keys move and where to, even if a node is
       given fewer virtual nodes. Under plain key ranges, every new order lands in the last shard. A student who chose
       salted ranges is right to say that hash slots work too, and so would a ring whose tokens are placed by hand.`,
     rivalsHalf: `the reason against consistent hashing, that the hash decides which keys move and where to`,
     followUp: {
-      ask: `How does rendezvous hashing find a key's node? Would it meet the requirement, and why?`,
+      ask: `How does rendezvous hashing find a key's node? Would it let operators move keys where they choose, and why?`,
       answer: `It hashes the key together with each node's ID, and picks the node with the highest result. It wouldn't,
         because the hash decides where every key goes, and there is no table for an operator to edit.`,
       marks: [
@@ -108,12 +110,13 @@ const chooseScheme: ShortAnswerTemplate = {
       describeMoveCase(count),
     ]);
     return {
-      setting: `A table's keys are sequential order numbers. It gets ${busyNodes * capacity} inserts per second, and each
+      setting: `A table's keys are sequential order numbers, padded with zeros to twelve digits.
+        It gets ${busyNodes * capacity} inserts per second, and each
         of its ${count} nodes can take ${capacity}. ${need}`,
       tasks: [
         {
           ask: `Choose one of the four partitioning schemes that chapter 5 compares. Name it, and say how you would set it
-            up, with a number. Defend it, and say what it costs.`,
+            up, with a number. Why does it meet the requirements?`,
           answer: choice,
           marks: [choiceMark],
         },

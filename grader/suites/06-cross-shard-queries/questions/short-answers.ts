@@ -56,7 +56,7 @@ const median: ShortAnswerTemplate = {
       : "A visitor's rows can be on any shard, so each ships all its visitors' durations, with their counts.";
     const least = isLocal
       ? `only its top ${limit} medians`
-      : "every visitor's durations, with or without counts for repeated ones";
+      : "all of each visitor's durations, or each distinct one with its count";
     return {
       setting: `A table of page views is hash-sharded by ${isLocal ? "visitor" : "page"}. A report takes the median
         duration of each visitor's views, over all pages, and lists the ${limit} visitors with the
@@ -87,7 +87,7 @@ const countDistinct: ShortAnswerTemplate = {
         distinct search terms, by HyperLogLog with a single bucket. The shards reply ${zeros.join(", ")}.`,
       tasks: [
         {
-          ask: `How did each shard compute its reply? What does the router estimate, if it applies no correction factor?`,
+          ask: `How did each shard compute its reply? What does the router estimate, roughly?`,
           answer: `It is the most zero bits that the hash of any of the shard's terms starts with. The router takes the
             maximum, ${most}, and estimates roughly 2 to that power, or ${2 ** most}.`,
           marks: [

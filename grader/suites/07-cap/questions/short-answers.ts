@@ -16,7 +16,7 @@ const definitions: ShortAnswerTemplate = {
         `No. ${a}'s replica is stale for a while, but no client gets an answer from it.`,
       ],
       [
-        `${a} rejects writes, and answers reads from its own replica`,
+        `${a} rejects writes, which then have no effect, and answers reads from its own replica`,
         `Yes, since a write at ${a} gets only an error, and ${a} hasn't failed.`,
         `Yes, since a read at ${a} can miss a write that the others have completed.`,
       ],
@@ -28,16 +28,17 @@ const definitions: ShortAnswerTemplate = {
     ] as const);
     return {
       setting: `A store has the replicas ${a} to ${e}. A partition cuts ${a} off from the other four. Those four go on
-        serving reads and writes, as if they were one server. Meanwhile, ${behavior}. A request that is rejected has no
-        effect.`,
+        serving reads and writes, as if they were one server. Meanwhile, ${behavior}.`,
       tasks: [
         {
-          ask: `State precisely what availability means in the CAP theorem. Can a run like this one violate it, and why?`,
+          ask: `State precisely what availability means in the CAP theorem. Can a run with exactly this behavior
+            violate it, and why?`,
           answer: `Every request that a non-failing node receives eventually gets a response, which is a result and not an
             error. Can the run violate it? ${availability}`,
           marks: [
             `Every request at every node that hasn't failed gets a result, with no time limit, and the right verdict with
-              its reason. The word "eventually" is enough to say that there is no limit. Half a point for a definition
+              its reason. The word "eventually" is enough to say that there is no limit. Accept an answer that
+              distinguishes a partition that heals from one that never does. Half a point for a definition
               that has both the nodes that haven't failed and the lack of a limit.`,
           ],
         },
@@ -90,14 +91,14 @@ const proof: ShortAnswerTemplate = {
           ],
         },
         {
-          ask: `Prove that the vendor is wrong.`,
+          ask: `Prove that the vendor is wrong. Make the proof hold for every possible design.`,
           answer: `Lose every message from ${a} to ${b}. A write at ${a} completes, by availability. A later read at
             ${b} returns too. ${b} has seen just what it would have seen without the write, so it returns the old value,
             which isn't linearizable. ${remark}`,
           marks: [
             `A completed write, a later read across the partition, and the point that the reader can't tell this run from
-              one without the write. A proof without those two runs earns nothing. ${mention} Half a point for the two
-              runs that the reader can't tell apart.`,
+              one without the write. ${mention} Half a point for the two runs that the reader can't tell apart, or for a
+              proof that is complete except that it only says that no news of the write arrives.`,
           ],
         },
       ],

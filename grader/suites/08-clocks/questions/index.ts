@@ -136,7 +136,8 @@ const wait: QuestionTemplate<Exercise> = {
   make(work, draw) {
     const { random } = draw;
     const uncertaintyMs = random.between(2, 60);
-    const count = random.between(1, 3);
+    // With two transactions, two mistakes would cancel out: waiting for only ε, and waiting for each in turn.
+    const count = random.pick([1, 3, 4]);
     const isSameKey = random.chance(0.5);
     const play = new QuestionRun<TransactionMessage>(draw, {
       nodes: { s1: () => new work.TransactionServer() as AnyNode },

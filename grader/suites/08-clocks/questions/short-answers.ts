@@ -48,8 +48,8 @@ const causalPast: ShortAnswerTemplate = {
             some entry, so e and f are concurrent. Their causal pasts share the lesser count of each node, which makes
             ${x} + ${y} + ${z} = ${x + y + z} events.`,
           marks: [
-            `A node's events in the causal past, "concurrent", and ${x + y + z}. Half a point for that number, or for an
-              entry that is defined by the causal past or by happens-before.`,
+            `A node's events in the causal past, "concurrent", and ${x + y + z}. The count includes the event itself, but
+              forgive its omission. Half a point for an entry that is defined by the causal past or by happens-before.`,
           ],
         },
       ],

@@ -189,8 +189,8 @@ const blocking: ShortAnswerTemplate = {
           ],
         },
         {
-          ask: `Name the commit point of two-phase commit, and use it to argue that no rule for these two participants
-            can be safe unless it waits.`,
+          ask: `Exactly when does two-phase commit reach its commit point? Use that to argue that no rule for these two
+            participants can be safe unless it waits.`,
           answer: `It is the moment when the commit record is durable at ${c}. A crash just before it means abort, and
             one just after it means commit. The participants see the same in both runs, so any rule decides the same in
             both, and is wrong in one.`,

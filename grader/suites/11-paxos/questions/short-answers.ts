@@ -85,7 +85,7 @@ const flp: ShortAnswerTemplate = {
       setting: `${ann} claims that ${claim}.`,
       tasks: [
         {
-          ask: `State the theorem precisely, with its assumptions, and judge the claim.`,
+          ask: `State the theorem precisely, with its assumptions. Judge the claim, by saying what Paxos gives up.`,
           answer: `In the asynchronous model, no deterministic algorithm solves consensus if even one node may crash.
             The claim is false. ${verdict}`,
           marks: [

@@ -204,7 +204,8 @@ const replication: ShortAnswerTemplate = {
           marks: [
             `A leader commits an entry from an earlier term, while another server has a conflicting entry from a term
               in between. Half a point for a leader that commits an entry from an earlier term by counting its replicas.`,
-            `That server wins an election because its last term is higher than its voter's, and overwrites the entry.`,
+            `That server wins an election because its last term is higher than its voter's, although it lacks the
+              committed entry. The run needn't go on to overwrite it.`,
           ],
           followUp: askForProperty(
             leaderCompleteness,

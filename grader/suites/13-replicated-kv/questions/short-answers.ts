@@ -80,9 +80,9 @@ const sessions: ShortAnswerTemplate = {
         run: `${bob} holds x. ${ann}'s request ${seq}, a compare-and-swap of x from null, fails, and ${ann} is told so.
           ${bob} deletes x. A delayed duplicate of request ${seq} then commits. Its seq is above the one in the session,
           so it is executed, and ${ann} holds x after being told otherwise.`,
-        mark: `The client is told of the failure, the key changes, and a duplicate then commits and succeeds. A retry that
-          succeeds after a lost reply does no harm, and earns nothing. Half a point for a duplicate that gets a second
-          entry in the log, and is executed there because the session's seq is still lower.`,
+        mark: `The key changes, a duplicate then commits and succeeds, and the reply that the client accepts is the failure.
+          Half a point for a duplicate that is executed because the session's seq is still lower, if the run shows no
+          harm, as when the first reply is lost.`,
       },
       {
         flaw: `a Restore replaces the keys and values, and leaves everything else as it is`,

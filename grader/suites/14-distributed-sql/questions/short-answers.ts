@@ -224,7 +224,8 @@ const woundWait: ShortAnswerTemplate = {
           ask: `Under wound-wait, what does each gateway do? Say which command goes to which key.`,
           answer: `${older}'s transaction is older, by priorityTs, so its gateway at once sends a Rollback to B, the
             primary of ${younger}'s. When that is answered Aborted, it sends one to D, and prewrites D again.
-            ${younger}'s gateway waits, learns of the abort, and retries.`,
+            ${younger}'s gateway waits, and repeats its Prewrite of C. Once ${older} has committed, that gets
+            WriteConflict, and it retries.`,
           marks: [
             `${older} wounds ${younger} by a Rollback that goes to B first, while ${younger} waits. Half a point for a
               Rollback that goes to the victim's primary before the contested key.`,
@@ -232,7 +233,7 @@ const woundWait: ShortAnswerTemplate = {
         },
         {
           ask: `In another run, ${younger}'s transaction doesn't need C. It commits at ${ts + 10}, but its gateway
-            stalls with D still locked. What does ${older}'s gateway do about D, and what becomes of its own attempt?`,
+            stalls with D still locked. What does ${older}'s gateway do about D, and what becomes of ${older}'s attempt?`,
           answer: `Its Rollback to B is answered Committed, so it sends D a Commit with the timestamp ${ts + 10}. That
             version is newer than its own startTs, ${ts + 9}, so its Prewrite of D gets WriteConflict, and it has to
             start over.`,

@@ -32,9 +32,11 @@ const chooseEngine: ShortAnswerTemplate = {
           ask: `How many times is a value written to disk if it survives ${compactions} compactions? Which reads must
             search every SSTable? Argue from both answers how often this store should compact.`,
           answer: `${compactions + 2} times: to the write-ahead log, in the flush, and in each compaction. A slice must
-            search every SSTable, and so must a read of a key that is in none of them, or only in the oldest. ${choice}`,
+            search every SSTable, and so must a read of a key that isn't in the memtable, and is in no SSTable or only
+            in the oldest. ${choice}`,
           marks: [
-            `The count, one such kind of read, and a choice that weighs the two costs for this workload. Half a point
+            `The count, one such kind of read, and ${isWriteHeavy ? "lazy" : "eager"} compaction, with a reason that weighs
+              the two costs for this workload. Half a point
               for the count, with both the log and the flush.`,
           ],
         },

@@ -25,14 +25,14 @@ const oracle: ShortAnswerTemplate = {
       tasks: [
         {
           ask: `Give a run of two transactions that this design breaks, and say why the second reads what it does. Name
-            and state the guarantee that is lost.`,
+            and state the guarantee about transactions that is lost.`,
           answer: `${run} ${bob}'s snapshot has only the versions committed up to that number, so it lacks the finished
             deposit. That violates strict serializability: the transactions must behave as if they had run one at a
             time, in an order in which one that finished before another began comes first.`,
           marks: [
             `A later transaction whose start timestamp is below an earlier one's commit timestamp, so that its snapshot
               lacks the write, and strict serializability (also called external consistency). Half a point for that
-              guarantee's name together with its meaning.`,
+              guarantee's name with its meaning, or for the run with the timestamps' freshness or monotonicity stated.`,
           ],
         },
         {
@@ -176,11 +176,11 @@ const commitPoint: ShortAnswerTemplate = {
             deals with ${y}, by which steps?`,
           answer: `It is when Raft commits the entry that commits the primary.
             ${hasSpread ? "Either follower has that entry, and commits it as leader." : "That entry is lost."} The next
-            transaction to meet ${y}'s lock sends a Rollback to ${x}, is told
+            transaction to meet ${y}'s lock waits out its TTL or wounds its holder. It sends a Rollback to ${x}, is told
             ${hasSpread ? `Committed, and rolls ${y} forward` : `Aborted, and rolls ${y} back`}.`,
           marks: [
-            `The commit point, the outcome, and a later transaction that learns it from the primary. Half a point for a
-              later transaction that meets the lock, and learns the outcome from the primary.`,
+            `Raft's commit of the primary's Commit entry, the outcome, and a later transaction that learns it from the
+              primary. Half a point for a later transaction that meets the lock, and learns the outcome from the primary.`,
           ],
         },
         {

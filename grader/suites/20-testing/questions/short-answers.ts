@@ -16,8 +16,8 @@ const attack: ShortAnswerTemplate = {
         You suspect that a crash at the wrong moment could make it go back on ${message}.`,
       tasks: [
         {
-          ask: `Write an invariant that would notice such a bug even in a run without faults. Say exactly which events
-            it is about, and at which node.`,
+          ask: `Write an invariant that would notice such a bug even in a run without faults. Say which events it is
+            about, at which node, and exactly which state they involve.`,
           answer: `A precedence: before a node sends ${message}, there must be an action in which that same node makes
             ${record} durable.`,
           marks: [
