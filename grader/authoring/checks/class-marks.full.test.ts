@@ -7,7 +7,7 @@
 import { describe, expect, inject, test } from "vitest";
 import type { PartOutcome } from "#classroom/grading/job.ts";
 import { runJob } from "#classroom/grading/run-job.ts";
-import { readSubmissionSource } from "#engine/compiler/compile-folder.ts";
+import { readFiles, readSubmissionSource } from "#engine/compiler/compile-folder.ts";
 import type { Overlay } from "#engine/compiler/overlay.ts";
 import { listCoreChapters, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
@@ -31,12 +31,12 @@ async function expectFullMarksInClass(
   earlier: readonly PartOutcome[] = [],
 ): Promise<readonly PartOutcome[]> {
   const { parts } = await loadRubric(projectRoot, chapter);
+  // The source leaves out the chapter's index.ts, which a student hands in, and which some alternatives replace.
+  const files = [...readSubmissionSource(chapter, overlay).files, ...readFiles(overlay)];
   const job = {
     label: chapter,
     chapter,
-    files: Object.fromEntries(
-      readSubmissionSource(chapter, overlay).files.map(({ file, text }) => [file, text]),
-    ),
+    files: Object.fromEntries(files.map(({ file, text }) => [file, text])),
     seedKey: deriveSeedKey(`secret ${secret}`, chapter),
     runs: defaultRuns,
     parts: parts.map(({ part }, i) => ({
