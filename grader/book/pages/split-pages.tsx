@@ -80,7 +80,10 @@ export function hasSteps(page: ChapterPage): boolean {
 /** With its diagrams, traces and answer, a step takes about 1,900 pixels on a phone. */
 const maxStepsPerPage = 8;
 
-/** Continues a long lesson on a second page. If its steps fill the first, that has what follows them, and if they overflow it, half of them too. */
+/**
+ * Continues a long lesson on a second page. If the steps fill one page, the second starts after them. If they would
+ * overflow it, the second starts halfway through them.
+ */
 function splitLesson(page: ChapterPage): ChapterPage[] {
   const steps = [...page.html.matchAll(new RegExp(stepTag, "g"))];
   const continueAt = (index: number, title: string, html: string): ChapterPage[] => [
