@@ -1,7 +1,6 @@
 /* The player takes a message's name from its type, but a hand-drawn figure spells the name itself. */
 import { existsSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { readChapterText } from "#engine/course/chapter-text.ts";
 import { listCoreChapters } from "#engine/course/chapters.ts";
 import { exercisePath, projectRoot, suitePath } from "#engine/course/paths.ts";
 import { listStills, readStillSource } from "../stills/still-file.tsx";
@@ -24,11 +23,8 @@ test("the messages on a figure's links start with their type", () => {
 });
 
 test("the arrows of sequence diagrams do too, except for a follower's grant of a lease, which has no code", () => {
-  const labels = slugs.flatMap((slug) => {
-    // A diagram may also retell one of the chapter's traces, whose protocol is no exercise.
-    const traced = findAll(readChapterText(projectRoot, slug), /^ *\d+ +\d+ ms +\S+ → \S+ +([A-Z]\w+)/gm);
-    const diagrams = read(suitePath(projectRoot, slug, "figures/diagrams.tsx"));
-    return findAll(diagrams, /to: \d,\s+text: "([^"]+)"/g).filter((label) => !traced.includes(label));
-  });
+  const labels = slugs.flatMap((slug) =>
+    findAll(read(suitePath(projectRoot, slug, "figures/diagrams.tsx")), /to: \d,\s+text: "([^"]+)"/g),
+  );
   expect(labels.filter(isInformal)).toEqual(["heartbeat", "lease for 2 s"]);
 });

@@ -75,10 +75,10 @@ function lastWriter(work: Exercise, { skewMs }: { readonly skewMs: number }): La
     Object.assign(n1, { nowMs: draftMs, clockErrorMs: skewMs });
     n2.nowMs = nowMs;
     const write = (from: typeof n1, to: typeof n1, value: string, known: string | null) => {
-      const replicate = from.receive("c1", { type: "Write", value, known }).at(-1)?.message;
-      if (replicate?.type !== "Replicate") throw new Error(`${from.self} didn't replicate its write`);
-      to.receive(from.self, replicate);
-      return replicate.ts;
+      const gossip = from.receive("c1", { type: "Write", value, known }).at(-1)?.message;
+      if (gossip?.type !== "Gossip") throw new Error(`${from.self} didn't replicate its write`);
+      to.receive(from.self, gossip);
+      return gossip.ts;
     };
     const draft = write(n1, n2, "draft", null);
     const final = write(n2, n1, "final", draft);

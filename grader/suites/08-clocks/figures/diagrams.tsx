@@ -21,7 +21,7 @@ export const diagrams: DiagramSet = {
       [
         { from: 0, to: 1, text: "Write", detail: "draft", look: "v1" },
         { at: 1, text: "its clock reads 110" },
-        { from: 1, to: 2, text: "Replicate", detail: "draft@110", look: "v1" },
+        { from: 1, to: 2, text: "Gossip", detail: "draft@110", look: "v1" },
         { from: 2, to: 3, text: "Value", detail: "draft@110", look: "v1" },
         { from: 3, to: 2, text: "Write", detail: "final", look: "v2" },
         { at: 2, text: "its clock reads 60\n✗ 60 < 110, so\nfinal is discarded" },

@@ -97,7 +97,7 @@ export const lastWriter: QuestionTemplate<Exercise> = {
     const readsAfter = random.pick(["a", "b", "b", "b"]);
     for (const value of "ab") {
       const isLost = random.chance(0.4);
-      play.shouldDrop = (_from, _to, { type }) => isLost && type === "Replicate";
+      play.shouldDrop = (_from, _to, { type }) => isLost && type === "Gossip";
       play.send("c1", { type: "Write", value, known: null }, "n1");
       play.runUntil(() =>
         play.delivered.some(({ message }) => message.type === "Write" && message.value === value),
@@ -114,7 +114,7 @@ export const lastWriter: QuestionTemplate<Exercise> = {
     const answer = read("n1")?.value ?? "no value";
     const clocks = isHybrid
       ? "Each replica has a hybrid logical clock with a maximum offset of one second. " +
-        "It observes timestamps from clients, but not from Replicate messages. " +
+        "It observes timestamps from clients, but not from Gossip messages. " +
         "With a Write, c2 sends the timestamp of the value that it read."
       : "Each replica takes timestamps from its wall clock.";
     return {

@@ -10,7 +10,7 @@ export type RegisterMessage =
   | { readonly type: "Written"; readonly ts: string }
   | { readonly type: "Read" }
   | { readonly type: "Value"; readonly value: string | null; readonly ts: string | null }
-  | { readonly type: "Replicate"; readonly value: string; readonly ts: string }
+  | { readonly type: "Gossip"; readonly value: string; readonly ts: string }
   | { readonly type: "Call" };
 
 interface StoredValue {
@@ -46,9 +46,9 @@ export class LwwReplica implements Node<RegisterMessage> {
       const ts = this.#nextTs(ctx, message.known);
       this.#storeIfNewer(ctx, { value: message.value, ts });
       ctx.send(from, { type: "Written", ts });
-      ctx.send(this.#peer, { type: "Replicate", value: message.value, ts });
+      ctx.send(this.#peer, { type: "Gossip", value: message.value, ts });
     }
-    if (message.type === "Replicate") this.#storeIfNewer(ctx, { value: message.value, ts: message.ts });
+    if (message.type === "Gossip") this.#storeIfNewer(ctx, { value: message.value, ts: message.ts });
     if (message.type !== "Read") return;
     const stored = ctx.disk.get<StoredValue>("x");
     ctx.send(from, { type: "Value", value: stored?.value ?? null, ts: stored?.ts ?? null });
