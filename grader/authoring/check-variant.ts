@@ -1,6 +1,6 @@
 import { findPart, loadRubric } from "#engine/course/chapters.ts";
 import { findFailureHint, findUnusedHints } from "#engine/course/hints.ts";
-import { minorTestsHeading } from "#engine/course/rubric.ts";
+import { isChallenge, minorTestsHeading } from "#engine/course/rubric.ts";
 import { commonAnomalies, isMinorRule } from "#engine/course/rules.ts";
 import type { GradeOptions, Grader } from "#engine/runner/grader.ts";
 import { type ChapterVerdict, formatTestMessage, isSafetyViolation } from "#engine/runner/score.ts";
@@ -107,8 +107,8 @@ export async function catchWrongAnswer(
 }
 
 /**
- * Returns the base seeds under which a wrong answer gets off more lightly than under another: it escapes the safety cap
- * if `isUnsafe`, and otherwise passes. A student with that bug would get one verdict at home and another in class.
+ * Returns the base seeds under which a wrong answer gets off more lightly than under another: no test finds it unsafe
+ * if `isUnsafe`, and otherwise it passes. A student with that bug would get one verdict at home and another in class.
  */
 export async function findLuckySeeds(
   grader: Grader,
@@ -125,18 +125,18 @@ export async function findLuckySeeds(
   const grade = async (options: Partial<GradeOptions>) =>
     (await grader.grade({ ...submission, ...options })).parts.flatMap(({ tests }) => tests);
   let unsafeTest = ruleClass === "safety" ? failedTest : undefined;
-  const uncapped: number[] = [];
+  const unnoticed: number[] = [];
   const passed: number[] = [];
   for (const seed of seeds) {
     if (unsafeTest && (await grade({ seed, onlyTest: unsafeTest })).some(isSafetyViolation)) continue;
-    // The first failure may be a lesser one, so only the whole part shows whether the cap applies.
+    // The first failure may be a lesser one, so only the whole part shows whether any test finds it unsafe.
     const tests = await grade({ seed });
     const violation = tests.find(isSafetyViolation);
     if (violation) unsafeTest = violation.name;
-    else uncapped.push(seed);
+    else unnoticed.push(seed);
     if (!tests.some(({ status }) => status === "failed")) passed.push(seed);
   }
-  return unsafeTest ? { lucky: uncapped, isUnsafe: true } : { lucky: passed, isUnsafe: false };
+  return unsafeTest ? { lucky: unnoticed, isUnsafe: true } : { lucky: passed, isUnsafe: false };
 }
 
 /**
@@ -221,6 +221,8 @@ export interface FirstFailure {
   readonly ruleClass: RuleClass | undefined;
   /** The cost or convention that was violated, if the test is worth more than such a violation may cost. */
   readonly overchargedRule: Rule | undefined;
+  /** Whether it is a safety violation that only a test of costs found, so that the code earns the quarter for finishing. */
+  readonly isUndercharged: boolean;
   /** Whether the test failed because of the grader, and not because of the submission. */
   readonly isGraderError: boolean;
 }
@@ -246,6 +248,7 @@ export function findFirstFailure(verdict: ChapterVerdict): FirstFailure | undefi
       anomalyName: anomaly?.name ?? "No result",
       ruleClass: anomaly?.rule.class,
       overchargedRule: anomaly && !isAllowed(anomaly.rule) ? anomaly.rule : undefined,
+      isUndercharged: isMinorTest && isSafetyViolation(failure) && !isChallenge(part.rubric),
       isGraderError: failure.status === "error",
     };
   }
@@ -256,6 +259,8 @@ export function findFirstFailure(verdict: ChapterVerdict): FirstFailure | undefi
 function explainUncaught(failure: FirstFailure | undefined, part: string): string | undefined {
   if (!failure) return `expected part ${part} to fail, but it passed`;
   if (failure.isGraderError) return `part ${part} could not be graded: ${failure.message}`;
+  if (failure.isUndercharged)
+    return `it violates safety, so a test outside "${minorTestsHeading}" must catch it`;
   const rule = failure.overchargedRule;
   return rule && `${rule.id} is a ${rule.class}, so only a test under "${minorTestsHeading}" may check it`;
 }

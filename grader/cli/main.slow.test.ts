@@ -116,10 +116,10 @@ test("a lesson ends at its failing step unless points are wanted, and its suspec
   };
   const hint = async () => (await run(root, "hint", "90.1")).output;
   const readPoints = () => [readReport(root)?.points, new ProgressStore(root).listScores()[0]?.points];
-  expect(await grade("a + b + 1", "--json", "mine.json")).toContain("6.6 of 10 points so far");
-  expect(readPoints()).toEqual([6.67, 6.67]);
-  expect(await grade("[a, b][2]!.valueOf()")).toContain("At least 0 of 10 points so far");
-  expect(readPoints()).toEqual([undefined, undefined]);
+  expect(await grade("a + b + 1", "--json", "mine.json")).toContain("of 3 steps");
+  expect(readPoints()).toEqual([5, 5]);
+  expect(await grade("[a, b][2]!.valueOf()")).toContain("0 of 3 steps");
+  expect(readPoints()).toEqual([0, 0]);
   expect(await hint()).toContain("About this failure");
   writeFileSync(file, `\n${readFileSync(file, "utf8")}`);
   expect(await hint()).toContain("Your code has changed since it was graded");

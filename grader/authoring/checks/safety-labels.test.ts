@@ -1,5 +1,5 @@
 /*
- * A stub's "Safety" label warns of the cap, so the two must agree. These checks compare the labels with the anomalies of
+ * A stub's "Safety" label must agree with what the verdict calls a safety violation. These checks compare the labels with the anomalies of
  * the wrong answers, part by part. They can't tell which sentence an anomaly violates, unless that cites its invariant.
  */
 import { describe, expect, test } from "vitest";
@@ -24,19 +24,19 @@ describe.each(await listCoreChapters(projectRoot))("%s", async (slug) => {
   const unsafeAnswers = listVariants(projectRoot, slug).filter((variant) =>
     unsafeNames.includes(variant.expect?.anomalyName ?? ""),
   );
-  const cappedParts = parts.filter(({ part }) =>
+  const unsafeParts = parts.filter(({ part }) =>
     unsafeAnswers.some((variant) => variant.expect?.part === part),
   );
   const isLabeled = (file: string) => listLabels(stubs[file]).length > 0;
 
   test("a part in which a wrong answer violates safety has a label in its stubs", () => {
-    const unlabeled = cappedParts.filter((part) => !listPartFiles(part).some(isLabeled));
+    const unlabeled = unsafeParts.filter((part) => !listPartFiles(part).some(isLabeled));
     expect(unlabeled.map(({ part }) => part)).toEqual([]);
   });
 
   test("a stub with a label belongs to a part in which a wrong answer violates safety", () => {
-    const cappedFiles = cappedParts.flatMap(listPartFiles);
-    expect(Object.keys(stubs).filter((file) => isLabeled(file) && !cappedFiles.includes(file))).toEqual([]);
+    const unsafeFiles = unsafeParts.flatMap(listPartFiles);
+    expect(Object.keys(stubs).filter((file) => isLabeled(file) && !unsafeFiles.includes(file))).toEqual([]);
   });
 
   test("a label cites only safety invariants", () => {

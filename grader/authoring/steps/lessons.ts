@@ -84,9 +84,6 @@ export function lintSteps(lesson: SteppedLesson): string[] {
   const problems = listStepHeadings(findPart(rubric, part))
     .slice(steps.length)
     .map((heading) => `"${heading}" has no patch.`);
-  const { requiredStep } = findPart(rubric, part);
-  if (requiredStep !== undefined && steps[requiredStep - 1] === undefined)
-    problems.push(`The requiredStep of ${part} in rubric.ts is ${requiredStep}, but there is no such step.`);
   for (const [i, count] of countStepLines(lesson).entries())
     if (count > maxLinesPerStep)
       problems.push(

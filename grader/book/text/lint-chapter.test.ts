@@ -134,7 +134,7 @@ const validChapter = [
   "## 90.2 Count",
   "*Stretch part · 5 points*\n\nSo do counts.\n\nIn `exercises/90-counter/count.ts`, fix them, and run `npm run grade 90.2`.",
   "## Invariants",
-  "A part that violates safety invariant 1 earns at most half of its points.",
+  "The only safety invariant is 1.",
   "1. **One.** It adds.\n2. Two.",
   ...["Break it", "How we differ from an abacus", "In the field", "Problems", "References", "Answers"].map(
     (name) => `## ${name}`,
@@ -166,7 +166,7 @@ test.each([
   ["Stretch part · ", "", "x.md: 90.2 must start with the line *Stretch part · 5 points*"],
   ["\n2. Two.", "", 'must list "two" as invariant 2'],
   ["2. Two.", "2. Two.\n3. Three.", "lists invariant 3, which rules.ts doesn't declare"],
-  ["invariant 1 earns", "invariant 1 or 2 earns", 'must say "A part that violates safety invariant 1 earns'],
+  ["invariant is 1", "invariant is 2", 'must say "The only safety invariant is 1.'],
   [
     "## Recap",
     "## Wrap-up",

@@ -122,26 +122,28 @@ function checkInvariants({ headings }: MarkdownDocument, { rules }: Rubric): str
   });
 }
 
-/** Requires the text to name the invariants that halve a part's points, since that is a graded rule. */
+/** Requires the text to say which invariants are about safety, since verdicts name them as such. */
 function checkSafetyInvariants(text: string, rubric: Rubric): string[] {
-  const list = formatSafetyInvariants(rubric);
-  const sentence = `A part that violates safety invariant ${list} earns at most half of its points.`;
-  return !list || text.replace(/\s+/g, " ").includes(sentence) ? [] : [`: must say "${sentence}"`];
+  const sentence = formatSafetySentence(rubric);
+  return text.replace(/\s+/g, " ").includes(sentence) ? [] : [`: must say "${sentence}"`];
 }
 
 /** Corrects the numbers in the sentence that lists a chapter's safety invariants. */
 export function updateSafetySentence(text: string, rubric: Rubric): string {
-  const list = formatSafetyInvariants(rubric);
-  return text.replace(/(?<=part\sthat\sviolates\ssafety\sinvariant\s)[\d\s,or]+(?=\searns)/, (old) =>
-    list && old.replace(/\s+/g, " ") !== list ? list : old,
+  const sentence = formatSafetySentence(rubric);
+  return text.replace(/The\s(safety\sinvariants\sare|only\ssafety\sinvariant\sis)\s[\d\s,and]+\./, (old) =>
+    sentence && old.replace(/\s+/g, " ") !== sentence ? sentence : old,
   );
 }
 
-function formatSafetyInvariants({ rules }: Rubric): string {
+/** Returns an empty string if the chapter has no safety invariant. */
+function formatSafetySentence({ rules }: Rubric): string {
   const numbers = rules
     .flatMap((rule) => (rule.class === "safety" ? (rule.invariant?.number ?? []) : []))
     .sort((a, b) => a - b);
-  return joinWords(numbers.map(String), "or");
+  if (numbers.length === 0) return "";
+  const opening = numbers.length === 1 ? "The only safety invariant is" : "The safety invariants are";
+  return `${opening} ${joinWords(numbers.map(String), "and")}.`;
 }
 
 /**

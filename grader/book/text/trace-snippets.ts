@@ -137,9 +137,7 @@ export async function renderVerdictSnippet(
   const grader = await getGrader();
   const parts = part === undefined ? {} : { parts: [part] };
   const options = { chapter: slug, overlay, ...parts };
-  const final = await createSession(grader, options).finalize(
-    await grader.grade({ ...options, mayCutShort: true }),
-  );
+  const final = await createSession(grader, options).finalize(await grader.grade(options));
   const verdict = await explainWithViewer(grader, final, overlay);
   const hintsLeft = (graded: PartVerdict) => listHints(graded.rubric, toHintedFailure(graded), []).length;
   const context = { folder: `exercises/${slug}`, isOwnSubmission: true, hintsLeft };

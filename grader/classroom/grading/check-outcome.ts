@@ -2,10 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv, type ValidateFunction } from "ajv";
 import { folders, projectRoot } from "#engine/course/paths.ts";
-import { type Rubric, splitPoints } from "#engine/course/rubric.ts";
+import { isChallenge, type Rubric } from "#engine/course/rubric.ts";
 import type { PartReport } from "#engine/report/json.ts";
-import { computePoints, findLastCountedStep } from "#engine/runner/points.ts";
-import { sum } from "#engine/runner/score.ts";
+import { computePoints } from "#engine/runner/points.ts";
 import type { GradingJob, JobOutcome } from "./job.ts";
 
 const text = { type: "string" };
@@ -72,7 +71,7 @@ function fitsRubric(report: PartReport, name: string, rubric: Rubric): boolean {
   const part = rubric.parts.find((candidate) => candidate.part === name);
   if (!part) return false;
   const passed = report.tests.map(({ status }) => status === "passed");
-  if (report.lastCountedStep !== findLastCountedStep(part, passed)) return false;
+  if (report.cappedBy !== undefined && !isChallenge(part)) return false;
   const points = computePoints(part, {
     passed,
     budgetPercent: report.budgetPercent,
@@ -85,6 +84,12 @@ function fitsRubric(report: PartReport, name: string, rubric: Rubric): boolean {
     report.maxPoints,
     report.tests.map((test) => test.name),
   ];
-  const expected = [name, part.stretch ?? false, points / 100, sum(splitPoints(part)) / 100, part.tests];
+  const expected = [
+    name,
+    part.stretch ?? false,
+    points / 100,
+    Math.round(part.points * 100) / 100,
+    part.tests,
+  ];
   return JSON.stringify(actual) === JSON.stringify(expected);
 }

@@ -9,7 +9,6 @@ import { toVisibleText } from "#drawing/visible-text.ts";
 import { formatSuspects } from "#engine/course/hints.ts";
 import type { PartReport } from "#engine/report/json.ts";
 import { formatLayerAdvice, formatLayerNotices, formatSubstitutions } from "#engine/runner/layer-findings.ts";
-import { formatReduction } from "#engine/runner/score.ts";
 import { pluralize } from "#lib/text";
 import { getColumnKey } from "../gradebook/columns.ts";
 import type { ChapterMark, GradebookChapter } from "../gradebook/gradebook.ts";
@@ -27,6 +26,7 @@ import { Heading, Listing, renderPage } from "./page.tsx";
 import {
   formatMessage,
   formatPartText,
+  formatScoreNotes,
   formatUnwritten,
   listFailures,
   type ShownFailure,
@@ -214,7 +214,9 @@ function FailedPart({ part, failures, viewers }: FailedPartProps): VNode | null 
       {[...formatUnwritten(part), ...formatLayerAdvice(part), ...formatSubstitutions(part)].map((text) => (
         <p class="message">{text}</p>
       ))}
-      {formatReduction(part) && <p>{formatReduction(part)}</p>}
+      {formatScoreNotes(part).map((text) => (
+        <p>{text}</p>
+      ))}
       {failures.map((failure) => (
         <section class="card">
           <h4>

@@ -3,9 +3,9 @@ import { formatSuspects } from "#engine/course/hints.ts";
 import { commonAnomalies } from "#engine/course/rules.ts";
 import type { PartReport, TestReport } from "#engine/report/json.ts";
 import { listQuotedLines } from "#engine/report/quoted-lines.ts";
+import { explainPoints, formatSafetyNote } from "#engine/report/score-notes.ts";
 import { formatLayerAdvice, formatLayerNotices, formatSubstitutions } from "#engine/runner/layer-findings.ts";
 import { formatNextFunction, formatRemaining, formatWritten } from "#engine/runner/part-progress.ts";
-import { formatReduction } from "#engine/runner/score.ts";
 import { pluralize } from "#lib/text";
 import { formatViolation } from "#lib/trace";
 import { wrapOutput } from "#support/wrap.ts";
@@ -56,6 +56,12 @@ export function formatUnwritten({ part, status, progress, tests }: PartReport): 
   return [[`${summary}${written ? `, with ${written}` : ""}.`, ...formatRemaining(progress), next].join(" ")];
 }
 
+/** Explains a part's points, and names a safety violation. The result is one paragraph, or empty. */
+export function formatScoreNotes(part: PartReport): string[] {
+  const sentences = [...explainPoints(part), ...formatSafetyNote(part)];
+  return sentences.length > 0 ? [sentences.join(" ")] : [];
+}
+
 /** Formats a part's failures as plain text. It is empty if the part passed. */
 export function formatPartText(part: PartReport, explanations: readonly FailureExplanation[]): string {
   if (part.status === "not-started") return ["Not started.", ...formatLayerNotices(part)].join("\n\n");
@@ -78,7 +84,7 @@ export function formatPartText(part: PartReport, explanations: readonly FailureE
   return toVisibleText(
     [
       part.status !== "passed" ? [...formatLayerNotices(part), ...formatLayerAdvice(part)] : [],
-      formatReduction(part) ?? [],
+      formatScoreNotes(part),
       formatUnwritten(part),
       blocks,
       formatSubstitutions(part),

@@ -1,6 +1,7 @@
 /*
  * Removes from a mark whatever would reveal the runs that grade the whole class. What remains of them is each part's
- * points, whether they were halved, its budget credit, its layers, and whether each test passed. SECURITY.md counts those bits.
+ * points, its layers, whether each test passed, and for a challenge, its budget credit and whether it was halved.
+ * SECURITY.md counts those bits.
  */
 
 import type { PartReport, TestReport } from "#engine/report/json.ts";
@@ -49,15 +50,16 @@ function viewSubmission(submission: MarkedSubmission): MarkedSubmission {
 
 /** This lists the fields to keep, so that one which is added to reports later stays secret by default. */
 function viewPart(graded: PartReport, practice: PartReport | undefined): PartReport {
-  const { part, title, points, maxPoints, stretch, lastCountedStep, budgetPercent, layers } = graded;
+  const { part, title, points, maxPoints, stretch, budgetPercent, layers } = graded;
   // Code could signal by choosing between a `todo` and a failure, so that too is taken from practice if there was any.
   const isUnwritten = !practice && graded.tests.every(({ status }) => status !== "failed");
-  const tests = graded.tests.map(({ name, status }): TestReport => {
+  const tests = graded.tests.map(({ name, heading, status }): TestReport => {
     const repeated = practice?.tests.find((test) => test.name === name);
     if (repeated) return repeated;
-    if (status === "passed") return { name, status, message: "" };
-    if (isUnwritten) return { name, status: "not-started", message: "This test stopped at a todo." };
-    return { name, status: "failed", message: practice ? notReproduced : notSearched };
+    const label = { name, ...(heading !== undefined && { heading }) };
+    if (status === "passed") return { ...label, status, message: "" };
+    if (isUnwritten) return { ...label, status: "not-started", message: "This test stopped at a todo." };
+    return { ...label, status: "failed", message: practice ? notReproduced : notSearched };
   });
   const isUnfinished = graded.status !== "passed" && graded.status !== "not-started";
   const shortfall = tests.some(({ status }) => status === "failed") ? "failed" : "in-progress";
@@ -68,8 +70,6 @@ function viewPart(graded: PartReport, practice: PartReport | undefined): PartRep
     ...{ part, title, points, maxPoints, stretch, tests },
     status: isUnfinished ? shortfall : graded.status,
     ...(graded.cappedBy !== undefined && { cappedBy }),
-    // This follows from which tests passed, so it reveals nothing more.
-    ...(lastCountedStep !== undefined && { lastCountedStep }),
     ...(budgetPercent !== undefined && { budgetPercent }),
     ...(practice?.progress && { progress: practice.progress }),
     ...(layers && { layers }),

@@ -96,7 +96,7 @@ async function checkLuck(
   check.print(`Grading ${pluralize(caught.length, "wrong answer")} under ten base seeds`);
   for (const result of caught) {
     const { lucky, isUnsafe } = await findLuckySeeds(grader, result, listSeeds(10));
-    const outcome = isUnsafe ? "escapes the safety cap" : "passes";
+    const outcome = isUnsafe ? "isn't found unsafe" : "passes";
     if (lucky.length > 0)
       check.fail(
         `wrong/${result.variant.name} ${outcome} under base seeds ${lucky.join(", ")}. Add a directed test.`,

@@ -45,14 +45,14 @@ export async function gradeWithWarnings(
   grader: GraderSetting,
   part: string,
   options: WarningOptions & { readonly chapter: string },
-  grade: () => Promise<ChapterVerdict>,
+  grade: (warnings: Promise<TrapWarning[]>) => Promise<ChapterVerdict>,
 ): Promise<ChapterVerdict> {
   const rubric = await loadRubric(grader.root, options.chapter);
   const files = listFilesToInspect(rubric, [findPart(rubric, part)]);
   const search = new AbortController();
   const warnings = findWarnings(grader, files, { ...options, signal: search.signal }).catch(() => []);
   try {
-    const verdict = await grade();
+    const verdict = await grade(warnings);
     return { ...verdict, warnings: verdict.parts.some(needsWarnings) ? await warnings : [] };
   } finally {
     search.abort();

@@ -26,7 +26,7 @@ test("the tests of costs and conventions share at most a tenth of the points, an
     const headings = [...Array(ordinary).fill("Basics"), ...Array(minor).fill(minorTestsHeading)];
     return splitPoints({ points: 10, tests: headings, headings });
   };
-  expect(split(3, 0)).toEqual([333, 334, 333]);
+  expect(split(3, 0)).toEqual(Array(3).fill(1000 / 3));
   expect(split(2, 1)).toEqual([450, 450, 100]);
   expect(split(2, 2)).toEqual([450, 450, 50, 50]);
   expect(split(19, 1)).toEqual(Array(20).fill(50));

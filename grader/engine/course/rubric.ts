@@ -7,7 +7,7 @@ export interface PartRubric {
   /** The part's ID, such as "05.2", as it appears in `todo`, in the chapter's headings and on the command line. */
   readonly part: string;
   readonly title: string;
-  /** The points for the whole part, which `splitPoints` divides among its tests. */
+  /** The points for the whole part, of which `computePoints` awards a share. */
   readonly points: number;
   /** How long the part takes a typical learner, including its text, and how hard it is. */
   readonly effort?: PartEffort;
@@ -15,11 +15,6 @@ export interface PartRubric {
   readonly stretch?: true;
   /** Marks a challenge that starts from working code, so that its guarantees earn nothing without a lower cost. */
   readonly inheritsGuarantees?: true;
-  /**
-   * A step that must pass before the lesson's tests earn their full value. Name one if most tests pass without it, but
-   * its edit breaks later tests on purpose, as when it brings in the danger that the next step removes.
-   */
-  readonly requiredStep?: number;
   /** The main file that a learner edits for this part, such as "hash.ts". */
   readonly file: string;
   /** Any other files that a learner edits for this part. */
@@ -214,7 +209,7 @@ export function sortTodos(part: PartRubric, todos: readonly TodoCall[]): TodoCal
 /** The checklist heading of the tests that exercise all the steps together, so that a slip in any of them can fail one. */
 export const wholePartHeading = "The whole part";
 
-/** The checklist heading of the tests that check a cost or a convention. Together, they are worth at most a tenth. */
+/** The checklist heading of the tests that check a cost or a convention. Together, they have at most a tenth of the weight. */
 export const minorTestsHeading = "Costs and conventions";
 
 /** Returns whether a test is under the heading "Budgets". Such a test earns credit for coming close: see `computePoints`. */
@@ -223,14 +218,13 @@ export function isBudgetTest({ headings = [] }: Pick<PartRubric, "headings">, in
 }
 
 /** Returns whether a part is a design challenge, which is so if it has budgets. */
-export function isChallenge(part: Pick<PartRubric, "tests" | "headings">): boolean {
-  return part.tests.some((_, index) => isBudgetTest(part, index));
+export function isChallenge({ headings = [] }: Pick<PartRubric, "headings">): boolean {
+  return headings.some((_, index) => isBudgetTest({ headings }, index));
 }
 
 /**
- * Returns the points for each test in hundredths, rounded so that they add up exactly to the part's points. For
- * example, 10 points over three tests gives 333, 334 and 333. If one of the three is under {@link minorTestsHeading},
- * it gets 100, and the others 450 each.
+ * Returns the weight of each test. The weights add up to the part's points, in hundredths, and aren't rounded. For
+ * example, 10 points over three tests, of which the last is under {@link minorTestsHeading}, gives 450, 450 and 100.
  */
 export function splitPoints({
   points,
@@ -240,13 +234,8 @@ export function splitPoints({
   const isMinor = tests.map((_, i) => headings[i] === minorTestsHeading);
   const minorCount = isMinor.filter(Boolean).length;
   const total = Math.round(points * 100);
-  const minorTotal = Math.floor(Math.min(total / 10, (total * minorCount) / tests.length));
-  const minorShares = splitEvenly(minorTotal, minorCount);
-  const otherShares = splitEvenly(total - minorTotal, tests.length - minorCount);
-  return isMinor.map((minor) => (minor ? minorShares : otherShares).shift() as number);
-}
-
-function splitEvenly(total: number, count: number): number[] {
-  const cumulative = (index: number) => Math.round((total * index) / count);
-  return Array.from({ length: count }, (_, index) => cumulative(index + 1) - cumulative(index));
+  const minorTotal = Math.min(total / 10, (total * minorCount) / tests.length);
+  return isMinor.map((minor) =>
+    minor ? minorTotal / minorCount : (total - minorTotal) / (tests.length - minorCount),
+  );
 }

@@ -35,10 +35,8 @@ export interface PartReport {
   readonly title: string;
   readonly points: number;
   readonly maxPoints: number;
-  /** The safety rule whose violation halved the points: its number as an invariant, or else its statement. */
+  /** For a challenge, the safety rule whose violation halved the points: its number as an invariant, or else its statement. */
   readonly cappedBy?: number | string;
-  /** Early in a lesson, the number of the last step whose tests count. They earn half their value. */
-  readonly lastCountedStep?: number;
   /** For a challenge, how close the design came to its budgets, in whole percent. */
   readonly budgetPercent?: number;
   readonly stretch: boolean;
@@ -55,6 +53,8 @@ export interface PartReport {
 /** The result of one test. */
 export interface TestReport {
   readonly name: string;
+  /** Its heading in the part's checklist, such as "Costs and conventions", or "". It is absent in reports of release 2.0. */
+  readonly heading?: string;
   readonly status: TestVerdict["status"];
   /** The failure message. It is empty if the test passed. */
   readonly message: string;
@@ -99,7 +99,6 @@ export function buildPartReport({
   points,
   maxPoints,
   cappedBy,
-  lastCountedStep,
   budgetPercent,
   status,
   progress,
@@ -114,21 +113,21 @@ export function buildPartReport({
     points: points / 100,
     maxPoints: maxPoints / 100,
     ...(cappedBy === undefined ? {} : { cappedBy }),
-    ...(lastCountedStep === undefined ? {} : { lastCountedStep }),
     ...(budgetPercent === undefined ? {} : { budgetPercent }),
     stretch,
     status,
     ...(progress && { progress }),
     ...(isReused && { isReused }),
-    tests: tests.map(buildTestReport),
+    tests: tests.map((test, i) => buildTestReport(test, rubric.headings?.[i])),
     ...(layers && { layers }),
   };
 }
 
-function buildTestReport(test: TestVerdict): TestReport {
+function buildTestReport(test: TestVerdict, heading = ""): TestReport {
   const { anomaly, replay, trace, viewer, plot, cause, suspects = [] } = test.outcome;
   return {
     name: test.name,
+    heading,
     status: test.status,
     message: formatTestMessage(test),
     ...(anomaly === undefined ? {} : { anomaly }),

@@ -2,7 +2,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
-import { splitPoints } from "../course/rubric.ts";
 import { type ChapterVerdict, scoreChapter, scorePart } from "../runner/score.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { buildReport } from "./json.ts";
@@ -38,16 +37,15 @@ test("the JSON report conforms to its schema", () => {
 });
 
 test("points are divided exactly, and stretch points are counted separately", () => {
-  expect(splitPoints({ points: 10, tests: ["a", "b", "c"] })).toEqual([333, 334, 333]);
   const { points, maxPoints, stretchPoints, maxStretchPoints } = buildVerdict(allTests(passed));
   expect([points, maxPoints, stretchPoints, maxStretchPoints]).toEqual([1300, 1300, 400, 400]);
-  expect(buildVerdict({ ...allTests(passed), two: violated }).parts[0]?.points).toBe(666);
+  expect(buildVerdict({ ...allTests(passed), two: violated }).parts[0]?.points).toBe(500);
 });
 
 test("a test without a result has not passed", () => {
   const verdict = buildVerdict({ one: passed, two: passed });
   expect(verdict.parts.map(({ status, points }) => [status, points])).toEqual([
-    ["failed", 667],
+    ["failed", 500],
     ["failed", 0],
     ["failed", 0],
   ]);
@@ -70,9 +68,10 @@ test("a failure shows the message, trace, cause, rule and commands, in that orde
   const context = { folder: "exercises/90-counter", isOwnSubmission: true, hintsLeft: () => 2 };
   const verdict = buildVerdict({ ...allTests(passed), two: { ...violated, cause } });
   expect(`${formatChapter(verdict, context).join("\n")}\n`).toBe(`
-90 Counting                         9.6 of 13 points, and 4 of 4 stretch points
+90 Counting                           8 of 13 points, and 4 of 4 stretch points
 
-  ✗ 90.1 Add                                                   6.6 of 10 points
+  ✗ 90.1 Add                                                     5 of 10 points
+    Passed 2 of 3 main tests. The last quarter of the points needs them all.
 
     c1 added 2 and 2: expected 4, got 5.
 
@@ -101,7 +100,7 @@ test("a failure shows the message, trace, cause, rule and commands, in that orde
 test("what is printed before a diagnosis has the score, and is the start of the final verdict", () => {
   const { trace: _, ...plain } = violated;
   const early = formatChapter(buildVerdict({ ...allTests(passed), four: plain }), context, "90.2");
-  expect(early.at(-1)).toMatch(/✗ 90\.2 .* 1\.5 of 3 points/);
+  expect(early.at(-2)).toMatch(/✗ 90\.2 .* 1\.1 of 3 points/);
   expect(
     format({ four: { ...violated, cause } })
       .split("\n")

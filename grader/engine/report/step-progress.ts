@@ -5,11 +5,8 @@ import { findResponsibleStep } from "../course/step-hints.ts";
 import {
   findCurrentStep,
   findPrimaryFailure,
-  formatReduction,
   hasPendingTests,
   isLoadError,
-  isSafetyViolation,
-  listOpenTests,
   type PartVerdict,
 } from "../runner/score.ts";
 
@@ -66,15 +63,4 @@ export function formatStepChange(before: number, now: number, failsNext: boolean
 /** Formats a phrase such as "Step 2", "Steps 2 and 3" or "Steps 2 to 5". */
 export function formatStepRange(first: number, last: number): string {
   return first === last ? `Step ${last}` : `Steps ${first} ${first + 1 === last ? "and" : "to"} ${last}`;
-}
-
-/** Explains a reduced score to a learner. While steps are left, it does so only if the current one is the reason. */
-export function formatScoreNote(verdict: PartVerdict): string | undefined {
-  const { lastCountedStep, rubric } = verdict;
-  if (lastCountedStep !== undefined)
-    return lastCountedStep === rubric.requiredStep
-      ? "Until this step passes, only the tests up to here count, at half their value."
-      : undefined;
-  const isAhead = formatStepCount(verdict) !== undefined && !listOpenTests(verdict).some(isSafetyViolation);
-  return isAhead ? undefined : formatReduction(verdict);
 }

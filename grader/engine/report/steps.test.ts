@@ -40,11 +40,12 @@ test("a verdict shows only the failures of the first unfinished step", () => {
   expect(text).not.toMatch(/Sums must|test3/);
 });
 
-test("a lesson leads with its steps, and gives the points only after them", () => {
-  const [above, below] = grade({ signs: violated }).text.split("✓ Steps 1 and 2\n");
-  expect(above).toContain("2 of 3 steps");
-  expect(above).not.toMatch(/points|Halved/);
-  expect(below).toContain("points so far");
+test("an unfinished lesson shows its steps, and leaves its points to the chapter's summary", () => {
+  const { part, text } = grade({ signs: violated });
+  expect(text).toContain("2 of 3 steps");
+  expect(text).not.toContain("points");
+  const summary = formatChapter(scoreChapter(chapter, [part, part], []), context).join("\n");
+  expect(summary).toContain("5.6 of 10 points so far. Passed 3 of 4 main tests.");
 });
 
 test("a step that stops at a todo is the next step, and not a failure", () => {
@@ -88,9 +89,8 @@ test("a safety violation isn't mentioned until the learner reaches its step", ()
     todos: [],
   });
   const text = formatChapter(scoreChapter(chapter, [part], []), context).join("\n");
-  expect(text).toContain("points so far");
-  expect(text).not.toMatch(/half|Halved|safety/);
-  expect(grade({ signs: unsafe }).text).toContain("Halved, because the code violates");
+  expect(text).not.toContain("safety");
+  expect(grade({ signs: unsafe }).text).toContain("The code violates a safety rule: sums are right.");
 });
 
 test("the current step has a verdict as soon as one of its tests has failed, but no points yet", () => {
@@ -117,7 +117,7 @@ test("a verdict says which steps have passed or broken since the last run", () =
     formatChapter(scoreChapter(chapter, [part], []), { ...context, getLastPassedSteps: () => before }).join(
       "\n",
     );
-  expect(format(1)).toMatch(/→ Step 3: Signs.*\n.*\n\n +Step 2 passes\. The failure below is your next task/);
+  expect(format(1)).toMatch(/→ Step 3: Signs.*\n\n +Step 2 passes\. The failure below is your next task/);
   expect(format(1)).not.toContain("✗");
   expect(format(2)).toMatch(/✗ Step 3: Signs/);
   expect(format(2)).not.toContain("passes");

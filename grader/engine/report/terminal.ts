@@ -20,7 +20,8 @@ import {
   sum,
 } from "../runner/score.ts";
 import { formatOtherFailures, formatPrimaryFailure, hasLoadError } from "./failures.ts";
-import { formatScoreNote, formatStepCount, isStillRunning } from "./step-progress.ts";
+import { explainVerdictPoints, formatOpenSafetyNote } from "./score-notes.ts";
+import { formatStepCount, isStillRunning } from "./step-progress.ts";
 import { formatSteps, hasAdvanced } from "./steps.ts";
 import { formatTradeoff } from "./tradeoff-text.ts";
 
@@ -54,6 +55,11 @@ export function listDueParts(
   return required.filter(({ rubric, status }) => status !== "not-started" || !isOptional?.(rubric.part));
 }
 
+interface ChapterContext extends TerminalContext {
+  /** Whether the verdict opens with a total, to which even an unfinished lesson must show what it adds. */
+  readonly hasTotals: boolean;
+}
+
 const barWidth = Math.min(40, terminalWidth - 30);
 
 /**
@@ -64,12 +70,14 @@ const barWidth = Math.min(40, terminalWidth - 30);
  */
 export function formatChapter(
   verdict: ChapterVerdict,
-  context: TerminalContext,
+  terminal: TerminalContext,
   pendingPart?: string,
 ): string[] {
   const { chapter, title } = verdict.rubric;
-  const isLesson = verdict.parts.every((part) => formatStepCount(part) !== undefined);
+  const isLesson =
+    verdict.parts.length === 1 && verdict.parts.some((part) => formatStepCount(part) !== undefined);
   const hasTotals = !isLesson && !verdict.parts.some(hasPendingTests);
+  const context = { ...terminal, hasTotals };
   const totals = hasTotals ? (formatCoreTotals(verdict, context) ?? formatTotals(verdict)) : "";
   const lines = ["", ...justify("", `${chapter.slice(0, 2)} ${title}`, totals).map(bold), ""];
   const stacks = verdict.parts.map(({ rubric: { part }, layers }) => ({ part, layers }));
@@ -121,7 +129,7 @@ function formatPartScore({ points, maxPoints }: Pick<PartVerdict, "points" | "ma
   return `${formatPoints(points)} of ${formatPoints(maxPoints)}`;
 }
 
-function formatPart(part: PartVerdict, earlier: readonly PartVerdict[], context: TerminalContext): string[] {
+function formatPart(part: PartVerdict, earlier: readonly PartVerdict[], context: ChapterContext): string[] {
   const name = formatPartName(part);
   const plots = part.tests.flatMap(({ outcome: { plot } }) =>
     plot ? ["", ...formatTradeoff(plot), ""] : [],
@@ -157,27 +165,29 @@ function formatPart(part: PartVerdict, earlier: readonly PartVerdict[], context:
   ];
 }
 
-/** Explains a reduced score, unless `formatLesson` does. */
+/** Explains a partial score and names a safety violation, unless `formatLesson` does. */
 function formatScoreNotes(part: PartVerdict): string[] {
-  const note = formatStepCount(part) ? undefined : formatScoreNote(part);
-  return note ? wrap(note, 4) : [];
+  if (formatStepCount(part) || hasPendingTests(part)) return [];
+  return [...formatAside(explainVerdictPoints(part)), ...formatAside(formatOpenSafetyNote(part))];
+}
+
+function formatAside(sentences: readonly string[]): string[] {
+  return sentences.length > 0 ? wrap(sentences.join(" "), 4) : [];
 }
 
 /** Formats how far an unfinished part is: in steps during a lesson, and otherwise in points. */
 function formatTally(part: PartVerdict): string {
-  return formatStepCount(part) ?? `${formatPartScore(part)} points`;
+  return formatStepCount(part) ?? (hasPendingTests(part) ? "" : `${formatPartScore(part)} points`);
 }
 
-/** Lists a part's steps. During a lesson, the points follow as an aside, for a student who has to submit unfinished work. */
-function formatLesson(part: PartVerdict, stepsBefore: number | undefined): string[] {
-  const hasAside = !isStillRunning(part) && formatStepCount(part) !== undefined;
-  const aside = hasPendingTests(part)
-    ? `At least ${formatPartScore(part)} points so far. To run every test: npm run grade ${part.rubric.part.slice(0, 2)}`
-    : `${formatPartScore(part)} points so far. ${formatScoreNote(part) ?? ""}`.trim();
-  return formatSteps(part, stepsBefore, hasAside ? wrap(aside, 4).map(dim) : []);
+/** Lists a part's steps. While some are left, its points appear only in the summary of a chapter. */
+function formatLesson(part: PartVerdict, { hasTotals, getLastPassedSteps }: ChapterContext): string[] {
+  const points = hasTotals ? [`${formatPartScore(part)} points so far.`, ...explainVerdictPoints(part)] : [];
+  const aside = [...formatAside(points).map(dim), ...formatAside(formatOpenSafetyNote(part))];
+  return formatSteps(part, getLastPassedSteps?.(part.rubric.part), formatStepCount(part) ? aside : []);
 }
 
-function formatInProgress(part: PartVerdict, context: TerminalContext): string[] {
+function formatInProgress(part: PartVerdict, context: ChapterContext): string[] {
   return [
     "",
     ...justify(
@@ -186,7 +196,7 @@ function formatInProgress(part: PartVerdict, context: TerminalContext): string[]
       hasPendingTests(part) ? "in progress" : `in progress, ${formatTally(part)}`,
     ).map(bold),
     ...formatScoreNotes(part),
-    ...formatLesson(part, context.getLastPassedSteps?.(part.rubric.part)),
+    ...formatLesson(part, context),
     ...formatUnwritten(part),
   ];
 }
@@ -204,7 +214,7 @@ function formatUnwritten({ progress, tests }: PartVerdict): string[] {
 }
 
 /** Formats what is known about a failed part before its diagnosis: the score and the steps. */
-function formatFailedHeading(part: PartVerdict, context: TerminalContext): string[] {
+function formatFailedHeading(part: PartVerdict, context: ChapterContext): string[] {
   const score = part.status === "error" ? "could not be graded" : formatTally(part);
   const stepsBefore = context.getLastPassedSteps?.(part.rubric.part);
   // A lesson expects the next step to fail as soon as one passes.
@@ -213,7 +223,7 @@ function formatFailedHeading(part: PartVerdict, context: TerminalContext): strin
     "",
     ...justify(`  ${mark} `, formatPartName(part), isStillRunning(part) ? "" : score).map(bold),
     ...formatScoreNotes(part),
-    ...(hasLoadError(part) ? [] : formatLesson(part, stepsBefore)),
+    ...(hasLoadError(part) ? [] : formatLesson(part, context)),
     ...formatLayerAdvice(part).flatMap((text) => ["", ...wrap(text, 4).map(yellow), ""]),
   ];
 }

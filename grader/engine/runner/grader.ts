@@ -14,7 +14,6 @@ import { listPartFiles, type PartRubric, type Rubric } from "../course/rubric.ts
 import { defaultRuns, defaultSeed } from "../testkit/context/settings.ts";
 import { attributeErrors, attributeExceptions } from "./attribute-errors.ts";
 import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
-import { listStoppingPoints, needsLaterSteps } from "./cut-short.ts";
 import { getDefaultLimits, type ResourceLimits } from "./limits.ts";
 import { type Pool, removeFolder, removeStaleRunFolders } from "./pool.ts";
 import { hashEnvironment, type ResultCache } from "./result-cache.ts";
@@ -67,8 +66,6 @@ export interface GradeOptions extends WorkOptions {
   readonly runs?: number;
   /** Whether to skip the rest of a part once one of its tests has failed. */
   readonly stopAtFirstFailure?: boolean;
-  /** Whether a single lesson may end after the step that fails, which leaves the later tests pending. */
-  readonly mayCutShort?: boolean;
   /** The title of the only test to run in each part. The others stay pending. */
   readonly onlyTest?: string;
   /** Whether to type-check the submission while the tests run. */
@@ -80,6 +77,8 @@ export interface GradeOptions extends WorkOptions {
   readonly onStart?: () => unknown;
   /** Receives the results of each running part several times a second. */
   readonly onResults?: ResultsListener | undefined;
+  /** Receives the type errors in the order of the verdict, as soon as they are known. The tests may still be running. */
+  readonly onTypeErrors?: ((errors: readonly string[]) => void) | undefined;
   /** Receives the exports that a part's tests used. It isn't called if they are unknown, as when a worker died. */
   readonly onUsedExports?: (part: string, names: readonly string[]) => void;
 }
@@ -158,8 +157,6 @@ export class Grader {
    */
   async grade(options: GradeOptions): Promise<ChapterVerdict> {
     const verdict = await this.#gradeAndRetry(options);
-    if (options.mayCutShort && verdict.parts.some(needsLaterSteps))
-      return await this.grade({ ...options, mayCutShort: false });
     // These options are for callers that only ask whether something fails.
     if (options.stopAtFirstFailure || options.onlyTest !== undefined) return verdict;
     const parts: PartVerdict[] = [];
@@ -202,21 +199,22 @@ export class Grader {
     const parts = options.parts?.map((name) => findPart(rubric, name)) ?? rubric.parts;
     const suites = parts.map(({ part }) => new SuiteRun(part));
     const submission = options.compiled ?? (await this.compile(chapter, overlay));
-    const stops =
-      options.mayCutShort && parts.length === 1
-        ? parts.flatMap((part) => listStoppingPoints(part, submission))
-        : [];
     return await this.#withRunFolder(async (folder) => {
-      const typeChecking = options.types ? typeCheck(this.root, overlay, folder) : Promise.resolve([]);
+      const checking = options.types ? typeCheck(this.root, overlay, folder) : Promise.resolve([]);
+      const typeChecking = checking.then((diagnostics) =>
+        groupTypeErrors(rubric, parts, submission, diagnostics),
+      );
       // It is awaited only after the tests, and a rejection until then would end the process.
-      typeChecking.catch(() => {});
+      typeChecking.then(
+        ({ byPart, others }) => options.onTypeErrors?.([...byPart.flat(), ...others]),
+        () => {},
+      );
       const settings = {
         seed,
         seedKey: options.seedKey,
         runs,
         stopAtFirstFailure,
         onlyTest: options.onlyTest,
-        stoppingPoints: stops.length > 0 ? stops : undefined,
       };
       const { signal, onResults } = options;
       const onJournal = onResults && createJournalListener(parts, suites, submission, onResults);
@@ -229,17 +227,24 @@ export class Grader {
         for (const message of suite.listIncidents()) this.#onIncident(message);
       }
       for (const { name, usedExports } of suites) if (usedExports) options.onUsedExports?.(name, usedExports);
-      // In a file that the compiler rejected, type errors are mostly consequences of the same mistake.
-      const rejected = submission.files.filter(({ error }) => error !== undefined).map(({ file }) => file);
-      const diagnostics = (await typeChecking).filter(({ file }) => !rejected.includes(file));
-      return scoreRun(rubric, parts, suites, diagnostics, submission);
+      const { byPart, others } = await typeChecking;
+      const { todos, layers } = submission;
+      const verdicts = parts.map((part, i) =>
+        scorePart(part, {
+          ...(suites[i] as SuiteRun).getResults(),
+          typeErrors: byPart[i] ?? [],
+          todos,
+          layers,
+        }),
+      );
+      return scoreChapter(rubric, verdicts, others);
     });
   }
 
   /** Restores the suites that the cache has, runs the others, and saves their results. */
   async #runUncached(run: ChapterRunOptions, { cache, onStart }: GradeOptions): Promise<void> {
     const { pool, submission, suites } = run;
-    const { seed, seedKey, runs, onlyTest, stopAtFirstFailure, stoppingPoints } = run.settings;
+    const { seed, seedKey, runs, onlyTest, stopAtFirstFailure } = run.settings;
     // A seed key means that a class's marks are at stake.
     if (!cache || !pool.programs || seedKey !== undefined) {
       await onStart?.();
@@ -248,8 +253,8 @@ export class Grader {
     const hashCourse = () => hashEnvironment(this.root, submission.slug, pool.programs);
     const environment = await hashCourse();
     const whole = { submission, environment, settings: { seed, runs } };
-    const subset = { ...whole, settings: { seed, runs, onlyTest, stopAtFirstFailure, stoppingPoints } };
-    const inputs = onlyTest !== undefined || stopAtFirstFailure || stoppingPoints ? subset : whole;
+    const subset = { ...whole, settings: { seed, runs, onlyTest, stopAtFirstFailure } };
+    const inputs = onlyTest !== undefined || stopAtFirstFailure ? subset : whole;
     for (const suite of suites) {
       const saved =
         cache.find<SavedSuite>(suite.name, whole) ??
@@ -363,25 +368,22 @@ function createJournalListener(
   };
 }
 
-/** Scores the graded parts, where `suites[i]` holds the results of `parts[i]`. */
-function scoreRun(
+/** Returns the type errors of each graded part, and those in files that belong to no part. */
+function groupTypeErrors(
   rubric: Rubric,
   parts: readonly PartRubric[],
-  suites: readonly SuiteRun[],
+  { files }: CompiledSubmission,
   diagnostics: readonly TypeDiagnostic[],
-  { todos, layers }: CompiledSubmission,
-): ChapterVerdict {
-  const listTypeErrors = (includes: (file: string) => boolean) =>
-    diagnostics.filter(({ file }) => includes(file)).map(({ message }) => message);
-  const verdicts = parts.map((part, i) =>
-    scorePart(part, {
-      ...(suites[i] as SuiteRun).getResults(),
-      typeErrors: listTypeErrors((file) => listPartFiles(part).includes(file)),
-      todos,
-      layers,
-    }),
-  );
+): { byPart: string[][]; others: string[] } {
+  // In a file that the compiler rejected, type errors are mostly consequences of the same mistake.
+  const rejected = files.filter(({ error }) => error !== undefined).map(({ file }) => file);
+  const listErrors = (includes: (file: string) => boolean) =>
+    diagnostics
+      .filter(({ file }) => includes(file) && !rejected.includes(file))
+      .map(({ message }) => message);
   const partFiles = new Set(rubric.parts.flatMap(listPartFiles));
-  const otherTypeErrors = listTypeErrors((file) => !partFiles.has(file));
-  return scoreChapter(rubric, verdicts, otherTypeErrors);
+  return {
+    byPart: parts.map((part) => listErrors((file) => listPartFiles(part).includes(file))),
+    others: listErrors((file) => !partFiles.has(file)),
+  };
 }

@@ -1,9 +1,8 @@
 /*
  * Turns the results of a part's tests into points.
  *
- * Each test that passes earns its share of the points, and a safety violation halves the total. Early in a lesson, only
- * the tests up to the current step count, at half their value. Half-written code can pass a later test, and be safe,
- * just because it does so little. Points for that would have to be taken back after the next correct step.
+ * Three quarters of the points are shared among the tests, and the last quarter is for passing every test outside "Costs
+ * and conventions". How a test failed doesn't matter, because a run ends at its first failure, which may hide a worse one.
  *
  * A challenge is a design problem, in which passing the tests of the guarantees may take no work at all, and coming close
  * to a budget may take a lot. Its points are therefore a product:
@@ -14,10 +13,9 @@
  * an unsafe design earns less than a correct one with half of the credit.
  */
 import {
-  getStepNumber,
   isBudgetTest,
   isChallenge,
-  listStepHeadings,
+  minorTestsHeading,
   type PartRubric,
   splitPoints,
 } from "../course/rubric.ts";
@@ -28,41 +26,34 @@ export interface PointsBasis {
   readonly passed: readonly boolean[];
   /** For a challenge, the mean credit of its budget tests, in whole percent. */
   readonly budgetPercent?: number | undefined;
-  /** Whether a test found a safety violation. */
-  readonly isUnsafe: boolean;
+  /** For a challenge, whether a test found a safety violation. */
+  readonly isUnsafe?: boolean;
 }
 
-/**
- * Returns the number of the current step if a lesson is still in its early stage, and undefined if every test counts.
- * That stage ends at the last step. It also ends once most of the tests pass, including those of the `requiredStep`, so
- * that finished work doesn't lose its later steps to a slip in an earlier one.
- *
- * @param passed For each test, in rubric order, whether it passed.
- */
-export function findLastCountedStep(rubric: PartRubric, passed: readonly boolean[]): number | undefined {
-  const { headings = [], requiredStep } = rubric;
-  const openSteps = headings.filter((_, i) => !passed[i]).flatMap((heading) => getStepNumber(heading) ?? []);
-  const [current] = openSteps;
-  const isMostlyPassed = passed.filter(Boolean).length > passed.length / 2;
-  if (isMostlyPassed && openSteps.every((step) => step !== requiredStep)) return undefined;
-  return current === listStepHeadings(rubric).length ? undefined : current;
-}
-
-/** Returns a part's points, in hundredths. */
+/** Returns a part's points in hundredths, rounded down. */
 export function computePoints(rubric: PartRubric, basis: PointsBasis): number {
+  if (isChallenge(rubric)) return computeChallengePoints(rubric, basis);
+  const { passed } = basis;
+  const isFinished = rubric.tests.every((_, i) => passed[i] || rubric.headings?.[i] === minorTestsHeading);
+  const forFinishing = isFinished ? Math.round(rubric.points * 100) : 0;
+  return roundDown((3 * sumPassed(splitPoints(rubric), passed) + forFinishing) / 4);
+}
+
+function computeChallengePoints(rubric: PartRubric, basis: PointsBasis): number {
   const { passed, budgetPercent = 0, isUnsafe } = basis;
   const { points, tests, headings = [] } = rubric;
-  const lastStep = findLastCountedStep(rubric, passed);
-  const isEarly = lastStep !== undefined;
-  const counted = isEarly
-    ? passed.slice(0, headings.findLastIndex((heading) => getStepNumber(heading) === lastStep) + 1)
-    : passed;
   // Leaving the budgets out of the split keeps the costs and conventions at a tenth.
   const isScored = (_: unknown, index: number) => !isBudgetTest(rubric, index);
-  const shares = splitPoints({ points, tests: tests.filter(isScored), headings: headings.filter(isScored) });
-  const results = counted.filter(isScored);
-  const earned = shares.reduce((total, share, index) => total + (results[index] ? share : 0), 0);
-  const challengePercent = rubric.inheritsGuarantees ? budgetPercent : (100 + budgetPercent) / 2;
-  const percent = isChallenge(rubric) ? challengePercent : 100;
-  return Math.floor((earned * percent) / (isUnsafe || isEarly ? 200 : 100));
+  const weights = splitPoints({ points, tests: tests.filter(isScored), headings: headings.filter(isScored) });
+  const percent = rubric.inheritsGuarantees ? budgetPercent : (100 + budgetPercent) / 2;
+  return roundDown((sumPassed(weights, passed.filter(isScored)) * percent) / (isUnsafe ? 200 : 100));
+}
+
+/** In floating point, weights such as sevenths can add up to a hair less than a whole number. */
+function roundDown(hundredths: number): number {
+  return Math.floor(hundredths + 1e-6);
+}
+
+function sumPassed(weights: readonly number[], passed: readonly boolean[]): number {
+  return weights.reduce((total, weight, index) => total + (passed[index] ? weight : 0), 0);
 }

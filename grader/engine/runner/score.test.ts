@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { PartRubric } from "../course/rubric.ts";
 import { commonAnomalies, defineRules } from "../course/rules.ts";
-import { formatPoints, formatReduction, scorePart } from "./score.ts";
+import { formatPoints, scorePart } from "./score.ts";
 import { parseTestReplay } from "./test-replay.ts";
 import type { TestOutcome } from "./worker/journal.ts";
 
@@ -48,17 +48,13 @@ function scoreAgainst(part: PartRubric, failures: readonly (Omit<TestOutcome, "s
   });
 }
 
-test("a violated safety rule halves the points, whatever its message says, and the verdict says so", () => {
-  const verdict = score({ anomaly: anomalies.lostWrite, message: "c-1 (invariant 99) was lost" });
-  expect(verdict.points).toBe(300);
-  expect(formatReduction(verdict)).toContain("Halved, because the code violates safety invariant 2");
-  expect(formatReduction(score({ anomaly: anomalies.wrongSum, message: "" }))).toContain("a safety rule: ");
-});
-
-test("any other failure costs only its own points, whatever its message says", () => {
-  const verdict = score({ anomaly: anomalies.stall, message: "Lost write (invariant 2)" });
-  expect([verdict.points, formatReduction(verdict)]).toEqual([600, undefined]);
-});
+test.each([anomalies.lostWrite, anomalies.wrongSum, anomalies.stall])(
+  "$name costs its test and the last quarter",
+  (anomaly) => {
+    const { points, cappedBy } = score({ anomaly, message: "" });
+    expect([points, cappedBy]).toEqual([450, undefined]);
+  },
+);
 
 test("a rule can fail every test, though only one saw its violation", () => {
   const rule = { ...anomalies.stall.rule, failsEveryTest: true } as const;
@@ -68,8 +64,8 @@ test("a rule can fail every test, though only one saw its violation", () => {
 
 test("a fix earns points even if another safety violation remains", () => {
   const lost = { anomaly: anomalies.lostWrite, message: "x was lost" };
-  expect(score(lost, lost, lost).points).toBe(100);
-  expect(score(lost, lost).points).toBe(200);
+  expect(score(lost, lost, lost).points).toBe(150);
+  expect(score(lost, lost).points).toBe(300);
 });
 
 test("the failure of a generated run gets a replay string that names its test", () => {
@@ -102,7 +98,7 @@ test("a safe design earns more as it nears the budget, and nothing for guarantee
   expect(listPoints(challenge)).toEqual([400, 500, 600, 796]);
   expect(listPoints(improvement)).toEqual([0, 200, 400, 792]);
   expect(scoreAgainst(improvement, []).points).toBe(800);
-  expect(formatReduction(scoreAgainst(improvement, [overBudget(0.25)]))).toContain("gets 25% of the credit");
+  expect(scoreAgainst(improvement, [overBudget(0.25)]).budgetPercent).toBe(25);
 });
 
 test.each([challenge, improvement])(
@@ -111,13 +107,13 @@ test.each([challenge, improvement])(
     const unsafe = scoreAgainst(part, [lostWrite, undefined]);
     expect(unsafe.points).toBe(266);
     expect(unsafe.points).toBeLessThan(scoreAgainst(part, [overBudget(0.5)]).points);
-    expect(formatReduction(unsafe)).toBe("Halved, because the code violates safety invariant 2.");
+    expect(unsafe.cappedBy).toBe(2);
   },
 );
 
 test("a challenge says nothing about budgets that weren't measured, and always mentions a safety violation", () => {
   expect(
-    formatReduction(scoreAgainst(improvement, [{ anomaly: anomalies.stall, message: "" }])),
+    scoreAgainst(improvement, [{ anomaly: anomalies.stall, message: "" }]).budgetPercent,
   ).toBeUndefined();
-  expect(formatReduction(scoreAgainst(improvement, [lostWrite, overBudget(0)]))).toMatch(/^Halved/);
+  expect(scoreAgainst(improvement, [lostWrite, overBudget(0)]).cappedBy).toBe(2);
 });

@@ -5,7 +5,7 @@ import { isBudgetTest, isChallenge, listPartFiles, listSteps, splitPoints } from
 import { commonAnomalies, isMinorRule } from "../course/rules.ts";
 import type { LayerFinding } from "./layer-findings.ts";
 import { behavesLikeStubs, measureProgress, type WritingProgress } from "./part-progress.ts";
-import { computePoints, findLastCountedStep } from "./points.ts";
+import { computePoints } from "./points.ts";
 import { formatTestName, formatTestReplay, nameTest, parseTestReplay, type TestName } from "./test-replay.ts";
 import type { TestOutcome } from "./worker/journal.ts";
 
@@ -15,7 +15,7 @@ export interface TestVerdict {
   readonly id: string;
   readonly name: string;
   readonly status: TestOutcome["status"];
-  /** The value of the test, in hundredths of a point. */
+  /** The weight of the test, in hundredths of a point. */
   readonly maxPoints: number;
   readonly outcome: TestOutcome;
   /** Marks the failure that a diagnosis found to be the clearest. */
@@ -29,13 +29,11 @@ export interface PartVerdict {
   readonly status: "passed" | "failed" | "in-progress" | "not-started" | "error";
   /** What is left to write. It is absent if nothing is, if the part passed, or if its code doesn't load. */
   readonly progress?: WritingProgress;
-  /** The score in hundredths of a point, so that sums are exact. Tests that are pending may add to it. */
+  /** The score in hundredths of a point, so that sums are exact. It means nothing while tests are pending. */
   readonly points: number;
   readonly maxPoints: number;
-  /** The safety rule whose violation halved `points`: its number as an invariant, or else its statement. */
+  /** For a challenge, the safety rule whose violation halved `points`: its number as an invariant, or else its statement. */
   readonly cappedBy?: number | string;
-  /** Early in a lesson, the number of the last step whose tests count. They earn half their value. */
-  readonly lastCountedStep?: number;
   /** For a challenge, how close the design came to its budgets, in whole percent. */
   readonly budgetPercent?: number;
   readonly tests: readonly TestVerdict[];
@@ -106,16 +104,12 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
       )
     : scored;
   const open = listOpenTests({ rubric, tests });
-  // A pending test may yet find a violation, and no points are promised that it could take away.
-  const isUnsafe = tests.some(isSafetyViolation) || hasPendingTests({ tests });
-  const budget = isChallenge(rubric) && measureBudgets(rubric, tests);
-  const basis = { passed: tests.map(({ status }) => status === "passed"), ...budget };
-  const points = computePoints(rubric, { ...basis, isUnsafe });
-  const lastCountedStep = findLastCountedStep(rubric, basis.passed);
-  const violations = lastCountedStep === undefined ? tests.filter(isSafetyViolation) : [];
-  const violation = violations.find((test) => open.includes(test)) ?? violations[0];
-  const rule = violation?.outcome.anomaly?.rule;
-  const cappedBy = rule?.invariant?.number ?? rule?.statement;
+  const challenge = isChallenge(rubric) ? assessChallenge(rubric, tests) : {};
+  const points = computePoints(rubric, {
+    passed: tests.map(({ status }) => status === "passed"),
+    budgetPercent: challenge.budgetPercent,
+    isUnsafe: challenge.cappedBy !== undefined,
+  });
   const { output, omittedLines, typeErrors, layers, isReused } = results;
   const waiting = open.filter(isWaiting).map(({ outcome }) => outcome);
   const progress =
@@ -129,10 +123,8 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
       : getUnfinishedStatus(open, isStarted),
     ...(progress && { progress }),
     points,
-    maxPoints: sum(shares),
-    ...budget,
-    ...(cappedBy === undefined ? {} : { cappedBy }),
-    ...(lastCountedStep !== undefined && { lastCountedStep }),
+    maxPoints: Math.round(rubric.points * 100),
+    ...challenge,
     tests,
     typeErrors,
     output,
@@ -154,18 +146,24 @@ function spreadFailure(tests: readonly TestVerdict[]): readonly TestVerdict[] {
 }
 
 /**
- * Averages the credit of a challenge's budget tests. It rounds down, so that a design that is over budget never gets 100.
+ * Finds a challenge's first safety violation, and averages the credit of its budget tests. It rounds down, so that a design
+ * that is over budget never gets 100.
+ *
  * There is no percentage for code that didn't get as far as being measured, unless it is unsafe and so has its points halved.
  */
-function measureBudgets(
+function assessChallenge(
   rubric: PartRubric,
   tests: readonly TestVerdict[],
-): Pick<PartVerdict, "budgetPercent"> {
+): Pick<PartVerdict, "budgetPercent" | "cappedBy"> {
   const credits = tests
     .filter((_, index) => isBudgetTest(rubric, index))
     .map(({ status, outcome }) => (status === "passed" ? 1 : outcome.budgetCredit));
-  if (credits.every((credit) => credit === undefined) && !tests.some(isSafetyViolation)) return {};
-  return { budgetPercent: Math.floor((100 * sum(credits.map((credit) => credit ?? 0))) / credits.length) };
+  const rule = tests.find(isSafetyViolation)?.outcome.anomaly?.rule;
+  if (!rule && credits.every((credit) => credit === undefined)) return {};
+  return {
+    budgetPercent: Math.floor((100 * sum(credits.map((credit) => credit ?? 0))) / credits.length),
+    ...(rule && { cappedBy: rule.invariant?.number ?? rule.statement }),
+  };
 }
 
 /** Scores a part in steps that is still running, by the tests that have ended. Returns undefined as long as they all pass. */
@@ -224,24 +222,6 @@ export function isLoadError({ outcome }: TestVerdict): boolean {
 /** Returns whether a test failed because a safety rule was violated. */
 export function isSafetyViolation({ status, outcome }: TestVerdict): boolean {
   return status === "failed" && outcome.anomaly?.rule.class === "safety";
-}
-
-/** Explains why a part's score differs from the points of its passing tests, or returns undefined if it doesn't. */
-export function formatReduction(
-  part: Pick<PartVerdict, "cappedBy" | "lastCountedStep" | "budgetPercent" | "status">,
-): string | undefined {
-  const { cappedBy, lastCountedStep, budgetPercent = 100, status } = part;
-  if (lastCountedStep !== undefined && status !== "not-started")
-    return `This lesson is still in its early stage, so only the tests up to step ${lastCountedStep} count, at half their value.`;
-  if (cappedBy === undefined) {
-    if (budgetPercent === 100 || status !== "failed") return undefined;
-    return (
-      `This design gets ${budgetPercent}% of the credit for the budgets. ` +
-      "In a challenge, the points rise as the costs near the budgets."
-    );
-  }
-  const rule = typeof cappedBy === "number" ? `safety invariant ${cappedBy}` : `a safety rule: ${cappedBy}`;
-  return `Halved, because the code violates ${rule}.`;
 }
 
 /** Gives a test its short name, and a failed generated run its replay string. Both depend on the rubric's order. */

@@ -72,6 +72,10 @@ test("a step that fails only on a broken Raft isn't taken for the next task", as
   expect((await grade(atStep2, afterSteps(0), finished)).status).toBe("passed");
 });
 
+test("the layers are checked if a substitute would change the points of a later test", async () => {
+  expect((await grade(atStep2, afterSteps(0), [passed, failed, passed])).hasCheckedLayers).toBe(true);
+});
+
 test("the last failure is reported first, and the other tests are pending until they end", async () => {
   const seen: unknown[] = [];
   await grade(atStep2, {

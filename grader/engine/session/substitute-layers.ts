@@ -46,7 +46,8 @@ export async function substituteFailingLayers(
 
 /**
  * Returns whether a lesson merely stops at the learner's next task, so that checking its layers would waste their time.
- * That is one of the part's own `todo`s, or a failure of a step that they have only just reached.
+ * That is one of the part's own `todo`s, or a failure of a step that they have only just reached, provided that
+ * every test ends the same way on the substitutes.
  *
  * @param stepsBefore The number of steps that passed last time.
  */
@@ -60,13 +61,15 @@ export async function isNextTask(
   const steps = countPassedSteps(part);
   if (steps === undefined || steps === listStepHeadings(rubric).length) return false;
   const failure = findPrimaryFailure(part);
-  if (!failure) return listOpenTests(part).every(({ outcome }) => outcome.todo === rubric.part);
-  if (steps <= stepsBefore || !canRerun(failure)) return false;
+  const isExpected = failure
+    ? steps > stepsBefore && canRerun(failure)
+    : listOpenTests(part).every(({ outcome }) => outcome.todo === rubric.part);
+  if (!isExpected) return false;
   const replacedLayers = layers.filter(isReplaceable).map(({ chapter }) => chapter);
-  if (replacedLayers.length === 0) return true;
-  // The learner may have written that step too, on a broken layer. One test on the substitutes tells the two apart.
-  const trial = await workers.runTrial({ part: rubric.part, onlyTest: failure.name, replacedLayers });
-  return trial?.tests.find(({ name }) => name === failure.name)?.status === "failed";
+  if (replacedLayers.length === 0 || !mayBeDueToLayer(part)) return true;
+  // A broken layer may be failing this step, or a later test, whose points a class would award on the substitutes.
+  const trial = await workers.runTrial({ part: rubric.part, replacedLayers });
+  return part.tests.every((test, i) => test.status === trial?.tests[i]?.status);
 }
 
 /** A layer's `todo` counts as a failure, because the compiler misses one that is called indirectly. */

@@ -10,7 +10,7 @@ const fatalErrors = ["NotImplemented", "RunawayLoop", "ModuleLoadError", "Misuse
 const fatalAnomalies = [commonAnomalies.flood, commonAnomalies.misuse, commonAnomalies.undecidedHistory];
 
 /**
- * Chooses which of a test's failing runs to report. A safety violation halves the points, so a lesser failure in an early
+ * Chooses which of a test's failing runs to report. A safety violation matters most, so a lesser failure in an early
  * run must not hide one in a later run. The choice is the first safety violation, or else the first failure.
  */
 export class WorstFailure<Run> {

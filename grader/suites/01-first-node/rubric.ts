@@ -40,7 +40,6 @@ export default rubric({
       part: "01.4",
       title: "Idempotence and exactly-once semantics",
       points: 14,
-      requiredStep: 5,
       effort: { minutes: 75, difficulty: "medium" },
       file: "idempotent-server.ts",
       teaches: ["garbageCollection"],

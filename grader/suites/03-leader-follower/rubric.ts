@@ -38,7 +38,6 @@ export default rubric({
       part: "03.4",
       title: "Applying the log",
       points: 14,
-      requiredStep: 4,
       effort: { minutes: 60, difficulty: "medium" },
       file: "follower.ts",
       order: [

@@ -23,7 +23,6 @@ export default rubric({
       part: "05.2",
       title: "Consistent hashing",
       points: 18,
-      requiredStep: 3,
       effort: { minutes: 90, difficulty: "medium" },
       file: "ring.ts",
       teaches: ["monotonicity", "balance", "speed"],

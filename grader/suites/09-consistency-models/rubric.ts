@@ -56,7 +56,6 @@ export default rubric({
       part: "09.6",
       title: "All four session guarantees",
       points: 18,
-      requiredStep: 2,
       effort: { minutes: 75, difficulty: "hard" },
       file: "gateway.ts",
     },

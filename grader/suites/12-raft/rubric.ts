@@ -15,7 +15,6 @@ export default rubric({
       part: "12.1",
       title: "Leader election",
       points: 18,
-      requiredStep: 7,
       effort: { minutes: 180, difficulty: "hard" },
       file: "election.ts",
       ignoredSettings: ["maxEntries", "preVote"],

@@ -33,7 +33,7 @@ async function openWrongAnswer(part: string, name: string): Promise<OpeningDista
   const { parts } = await grader.grade({
     ...submission,
     parts: [part],
-    ...(onlyTest ? { onlyTest } : { mayCutShort: true }),
+    ...(onlyTest && { onlyTest }),
   });
   const request = planDiagnosis(slug, parts[0] as PartVerdict, defaultSeed);
   // A test that hung can't be run again to find out whether it has a node, so it counts against us.

@@ -31,7 +31,7 @@ test.for(chapters)("the suites of %s accept nodes that batch their input or thei
   }
 });
 
-/** Returns a part's points without any halving, which would hide how many tests a lookup table passes. */
+/** Returns the weight of the tests that pass. The points are lower, and would hide how many a lookup table passes. */
 function computeFullValue({ rubric, tests, points }: PartVerdict): number {
   if (isChallenge(rubric)) return points;
   return sum(tests.map(({ status, maxPoints }) => (status === "passed" ? maxPoints : 0)));

@@ -9,7 +9,8 @@ import {
 } from "#engine/course/rubric.ts";
 import { findNextSection } from "#engine/course/step-hints.ts";
 import { toHintedFailure } from "#engine/report/part-summary.ts";
-import { countPassedSteps, formatScoreNote } from "#engine/report/step-progress.ts";
+import { explainVerdictPoints, formatOpenSafetyNote } from "#engine/report/score-notes.ts";
+import { countPassedSteps } from "#engine/report/step-progress.ts";
 import {
   findCurrentStep,
   formatPoints,
@@ -33,6 +34,7 @@ export function Checklist(props: WorkbenchModel) {
       ? undefined
       : selection.verdict;
   const { reached, confirmed } = locateStep(props);
+  const notes = verdict ? [...explainVerdictPoints(verdict), ...formatOpenSafetyNote(verdict)] : [];
   const verdicts = listVerdicts(grading);
   return (
     <>
@@ -53,7 +55,7 @@ export function Checklist(props: WorkbenchModel) {
       </h2>
       <p class="part-summary">
         {verdict ? formatPartPoints(verdict) : `${part.points} points`}.{" "}
-        <LinkedText text={(verdict && formatScoreNote(verdict)) ?? ""} onGoTo={props.goTo} />
+        <LinkedText text={notes.join(" ")} onGoTo={props.goTo} />
       </p>
       {buildChecklist(part).map((section, position) => (
         <ChecklistGroup

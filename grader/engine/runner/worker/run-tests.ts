@@ -5,10 +5,7 @@ import type { JournalEntry, TestOutcome } from "./journal.ts";
 import { runTest } from "./test-outcome.ts";
 
 /** The settings that decide which of a suite's tests run. */
-export type TestSelection = Pick<
-  RunSettings,
-  "finishedTests" | "onlyTest" | "stopAtFirstFailure" | "stoppingPoints"
->;
+export type TestSelection = Pick<RunSettings, "finishedTests" | "onlyTest" | "stopAtFirstFailure">;
 
 /**
  * Runs the selected tests of a suite in order, and passes the entries of its journal to `write`. A test that is left out
@@ -17,11 +14,10 @@ export type TestSelection = Pick<
 export async function runSelectedTests(
   suite: string,
   tests: readonly SuiteTest[],
-  { finishedTests, onlyTest, stopAtFirstFailure, stoppingPoints = [] }: TestSelection,
+  { finishedTests, onlyTest, stopAtFirstFailure = false }: TestSelection,
   write: (entry: JournalEntry) => void,
 ): Promise<Map<string, TestOutcome>> {
   const outcomes = new Map<string, TestOutcome>();
-  let firstSetback: TestOutcome | undefined;
   let isStopped = false;
   for (const { name, run } of tests) {
     if (finishedTests?.[suite]?.includes(name)) continue;
@@ -32,10 +28,7 @@ export async function runSelectedTests(
     write({ event: "start", test: name });
     const outcome = await runTest(run);
     outcomes.set(name, outcome);
-    if (outcome.status !== "passed") firstSetback ??= outcome;
-    isStopped = stopAtFirstFailure
-      ? firstSetback !== undefined
-      : firstSetback?.status === "failed" && stoppingPoints.includes(name);
+    isStopped = stopAtFirstFailure && outcome.status !== "passed";
     write({ event: "end", test: name, outcome });
   }
   const count = countOmittedLines();

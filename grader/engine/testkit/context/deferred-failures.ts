@@ -1,5 +1,5 @@
 /*
- * A test often runs several checks in a row. A safety violation halves the points, so a lesser failure in one check must not
+ * A test often runs several checks in a row. A safety violation matters most, so a lesser failure in one check must not
  * keep the next from finding one. The check leaves such a failure here, and the runner reports it when the test ends.
  */
 

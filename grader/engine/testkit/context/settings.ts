@@ -16,8 +16,6 @@ export interface RunSettings {
   readonly unloadableFiles?: { readonly [file: string]: string };
   /** Whether to skip the rest of a part once one of its tests has failed. */
   readonly stopAtFirstFailure?: boolean;
-  /** The titles of the tests after which the rest is skipped, if the first test that didn't pass was a failure. */
-  readonly stoppingPoints?: readonly string[] | undefined;
   /** The title of the only test to run. */
   readonly onlyTest?: string | undefined;
 }

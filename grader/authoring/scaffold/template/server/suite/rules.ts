@@ -2,7 +2,7 @@ import { defineRules } from "#engine/course/rules.ts";
 
 export const { rules, anomalies } = defineRules({
   uniqueIds: {
-    // Violating a safety rule halves the part's points.
+    // A rule is about safety if a client can lose data or get a wrong answer.
     class: "safety",
     statement: "two requests must never get the same ID",
     anomalies: { reusedId: "Reused ID" },
