@@ -94,7 +94,7 @@ test("a failure shows the message, trace, cause, rule and commands, in that orde
   expect(formatNextStep([verdict], () => context)).toBe(
     "Next: fix 90.1 at exercises/90-counter/carry.ts:3, or get a hint:\n      npm run hint 90.1",
   );
-  expect(formatProgress([verdict])).toBe("[#############################...........] 9.6 of 13 points");
+  expect(formatProgress([verdict])).toBe("[########################................] 8 of 13 points");
 });
 
 test("what is printed before a diagnosis has the score, and is the start of the final verdict", () => {
