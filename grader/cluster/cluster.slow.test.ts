@@ -2,10 +2,10 @@ import { readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, inject, test, vi } from "vitest";
+import { fullMigration } from "#suites/18-from-one-node-to-many/store/operator.ts";
 import { isAlive } from "#support/is-alive.ts";
 import { killProcess } from "#support/subprocess.ts";
 import { detectEtcdVersion } from "./compare/etcd.ts";
-import { fullMigration } from "./operator.ts";
 import { connect, runSql } from "./test-cluster.ts";
 import { ClusterProcess, clientsAreServed, listChildren } from "./test-process.ts";
 
@@ -134,7 +134,7 @@ test("chapter 19's database keeps a row when its replica moves and two of its th
 });
 
 test.runIf(inject("tier") === "full")("a range that splits under a lock survives a restart", async () => {
-  const terminal = new ClusterProcess("19", "--split");
+  const terminal = new ClusterProcess("19", "--database=split");
   terminal.type("status");
   await terminal.waitForOutput(/n3 +port/);
   const open = (id: string) => connect(Number(new RegExp(`${id} +port (\\d+)`).exec(terminal.output)?.[1]));

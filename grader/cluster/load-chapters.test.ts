@@ -20,7 +20,7 @@ function createSubmission(expression: string): string {
 test("rejects an unimplemented chapter, and names the first missing part", async () => {
   const folder = createSubmission('todo("13.2")');
   await expect(loadStoreChapters(projectRoot, sessionStore, folder)).rejects.toThrow(
-    "To run chapter 13 as a cluster, implement part 13.2 first: see `npm run grade 13`.",
+    "To run chapter 13 as a cluster, implement part 13.2 first: see `npm run grade 13.2`.",
   );
 });
 
@@ -57,7 +57,7 @@ test("chapter 19 gets substitutes for chapters 05 and 12, but requires chapter 1
     return loadStoreChapters(projectRoot, databaseStore, folder);
   };
   await expect(solveAndLoad("19-your-database")).rejects.toThrow(
-    "To run chapter 19 as a cluster, implement part 14.1 first: see `npm run grade 14`.",
+    "To run chapter 19 as a cluster, implement part 14.1 first: see `npm run grade 14.1`.",
   );
   expect((await solveAndLoad("14-distributed-sql")).fallbackNotices).toEqual([
     expect.stringContaining("chapter 05"),

@@ -68,7 +68,7 @@ export async function loadStoreChapters(
 
 function notImplementedError(slug: string, part: string): UsageError {
   return new UsageError(
-    `To run chapter ${slug.slice(0, 2)} as a cluster, implement part ${part} first: see \`npm run grade ${part.slice(0, 2)}\`.`,
+    `To run chapter ${slug.slice(0, 2)} as a cluster, implement part ${part} first: see \`npm run grade ${part}\`.`,
   );
 }
 

@@ -18,6 +18,7 @@ import { PeerLinks } from "./peer-links.ts";
 import { createEngineClient } from "./sql/engine-relay.ts";
 import { knownLayout } from "./sql/key-layout.ts";
 import { loadStore } from "./stores/registry.ts";
+import { hasClientPorts } from "./stores/store.ts";
 
 /*
  * The entry point of a node process. It runs one node with a file-backed disk, connects it to its peers over TCP,
@@ -40,18 +41,21 @@ function sendToSupervisor(message: NodeProcessMessage): void {
   if (process.connected) process.send?.(message);
 }
 
-/** Reports a fatal error to the supervisor, and exits once the message has been sent. */
+function exitAfterSending(message: NodeProcessMessage): void {
+  process.send?.(message, () => process.exit(1));
+}
+
+/** Reports a fatal error to the supervisor, and exits. */
 function exitWithError(reason: string, isNotStarted = false): void {
-  process.send?.({ type: "fault", reason, isNotStarted } satisfies NodeProcessMessage, () => process.exit(1));
+  exitAfterSending({ type: "fault", reason, isNotStarted });
 }
 
 /** Reports an error from outside the submission. A failure of the disk or of a system call needs no stack trace. */
 function exitWithException(error: unknown): void {
   if (!(error instanceof Error)) return exitWithError(String(error));
-  if (error instanceof FileDiskError)
-    process.send?.({ type: "disk failed", reason: error.message } satisfies NodeProcessMessage, () =>
-      process.exit(1),
-    );
+  if (error instanceof FileDiskError) exitAfterSending({ type: "disk failed", reason: error.message });
+  else if ("port" in error && "code" in error && error.code === "EADDRINUSE")
+    exitAfterSending({ type: "port busy", reason: `another program has taken its port, ${error.port}` });
   else exitWithError("syscall" in error ? error.message : String(error.stack));
 }
 
@@ -102,7 +106,7 @@ async function run(config: ClusterNodeConfig): Promise<void> {
     disk: join(folder, `${self}.disk`),
     send: (to, message) => links.send(to, message),
     onStatus: (status) => sendToSupervisor({ type: "status", status }),
-    onConfirmation: (confirmation) => sendToSupervisor({ type: "confirmed", confirmation }),
+    onReport: (report) => sendToSupervisor({ type: "report", report }),
     onFault: exitWithError,
   });
   const { runtime, disk } = host;
@@ -121,10 +125,12 @@ async function run(config: ClusterNodeConfig): Promise<void> {
   };
   const engine = createEngineClient(sendToSupervisor);
   const storeInterface = store.language === "SQL" ? { engine: engine.transport } : { features };
-  if (store.language !== "none" && !config.refusesClients)
+  if (hasClientPorts(store) && !config.refusesClients)
     await listen(clientPorts[self]!, storeInterface, createClient);
   process.on("message", (message: SupervisorMessage) => {
     if ("linkFaults" in message) links.setFaults(message.linkFaults);
+    else if ("listLinks" in message)
+      sendToSupervisor({ type: "answer", queryId: message.queryId, answer: links.listConnected() });
     else if ("pause" in message) blockUntilResumed();
     else if ("engineCallId" in message) engine.onReply(message);
     else if ("outages" in message) {
@@ -137,7 +143,7 @@ async function run(config: ClusterNodeConfig): Promise<void> {
     } else if ("hold" in message) {
       holdId = message.hold.id;
       inspector.holdAfter(message.hold.after);
-    } else runtime.receive(app, message);
+    } else runtime.receive(app, message.instruction);
   });
   sendToSupervisor({ type: "ready" });
   setInterval(() => {

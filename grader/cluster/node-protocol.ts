@@ -5,18 +5,11 @@ import type {
   ControllerMessage,
   DatabaseConfig,
   GroupPlacement,
-  MoveReplica,
-  Ping,
-  Pong,
-  RangeSplit,
-  ReplicaMoved,
-  SplitRange,
 } from "#protocol/19-your-database";
 import type { ClientRequest, ClientResponse } from "./api/store-client.ts";
 import type { GroupOutages } from "./commit/outages.ts";
 import type { CommitPhase, CommitProgress, KeyReport, ShardQuery } from "./commit/phases.ts";
 import type { NodeStatus } from "./composite-node.ts";
-import type { GatewayConfirmation, OperatorInstruction } from "./operator.ts";
 import type { LinkFault, PortMap } from "./peer-links.ts";
 import type { EngineCallMessage, EngineReplyMessage } from "./sql/engine-relay.ts";
 
@@ -62,10 +55,10 @@ export interface ControllerEnvelope {
   readonly message: ControllerMessage;
 }
 
-/** What the console can ask of a node: a step of chapter 18's migration, or a move, a split or a Ping in chapter 19. */
-export type ConsoleInstruction = OperatorInstruction | MoveReplica | SplitRange | Ping;
-/** A node's acknowledgment of a `ConsoleInstruction`. */
-export type NodeConfirmation = GatewayConfirmation | ReplicaMoved | RangeSplit | Pong;
+/** A message from a node to its chapter's extension of the console, which knows its other fields. */
+export interface NodeReport {
+  readonly type: string;
+}
 
 /** The phase after which gateways must hold the next commit, if any. `id` tells one aim from the next. */
 export interface CommitHold {
@@ -88,7 +81,8 @@ export type SupervisorMessage =
   | { readonly inspect: ShardQuery; readonly ledGroup: string | undefined; readonly queryId: number }
   | { readonly execute: ClientRequest; readonly queryId: number }
   | EngineReplyMessage
-  | ConsoleInstruction;
+  | { readonly listLinks: true; readonly queryId: number }
+  | { readonly instruction: object };
 
 /** A node's resource usage since its process started. */
 export interface NodeMetrics {
@@ -102,16 +96,16 @@ export type NodeProcessMessage =
   | { readonly type: "ready" }
   | EngineCallMessage
   | { readonly type: "status"; readonly status: NodeStatus }
-  | { readonly type: "confirmed"; readonly confirmation: NodeConfirmation }
+  | { readonly type: "report"; readonly report: NodeReport }
   | { readonly type: "metrics"; readonly metrics: NodeMetrics }
   | { readonly type: "held"; readonly holdId: number; readonly progress: readonly CommitProgress[] }
   | {
       readonly type: "answer";
       readonly queryId: number;
-      readonly answer: readonly KeyReport[] | ClientResponse;
+      readonly answer: readonly KeyReport[] | ClientResponse | readonly NodeId[];
     }
   /** The process is about to exit, through no fault of the submission. */
-  | { readonly type: "disk failed"; readonly reason: string }
+  | { readonly type: "disk failed" | "port busy"; readonly reason: string }
   /** Carries one line of the submission's console output. */
   | { readonly type: "printed"; readonly line: string }
   /** The process is about to exit with an error. `isNotStarted` is true if the submission reached a `todo()`. */

@@ -34,6 +34,8 @@ export class PeerLinks {
   readonly #ports: PortMap;
   readonly #secret: Buffer;
   readonly #sockets = new Map<NodeId, Socket>();
+  /** The messages that a slow link is holding, oldest first. */
+  readonly #delayed = new Set<{ readonly to: NodeId; readonly line: string }>();
   #linkFaults: { readonly [to: NodeId]: LinkFault } = {};
 
   constructor(self: NodeId, ports: PortMap, secret: string) {
@@ -61,16 +63,26 @@ export class PeerLinks {
     for (const to in this.#ports) if (to !== this.#self) this.#connect(to);
   }
 
+  /** Lists the peers that this node has a connection to, whatever faults have been injected. */
+  listConnected(): NodeId[] {
+    return [...this.#sockets].flatMap(([id, socket]) => (socket.readyState === "open" ? id : []));
+  }
+
+  /** A link that is no longer slow delivers what it was holding, so that the user's next request doesn't overtake it. */
   setFaults(linkFaults: { readonly [to: NodeId]: LinkFault }): void {
     this.#linkFaults = linkFaults;
+    for (const held of this.#delayed)
+      if (!linkFaults[held.to]?.delayMs && this.#delayed.delete(held)) this.#write(held.to, held.line);
   }
 
   send(to: NodeId, message: unknown): void {
     const { isCut, delayMs = 0, lossRate = 0 } = this.#linkFaults[to] ?? {};
     if (isCut || Math.random() < lossRate) return;
     const line = `${JSON.stringify([this.#self, message])}\n`;
-    if (delayMs > 0) setTimeout(() => this.#write(to, line), delayMs);
-    else this.#write(to, line);
+    if (delayMs === 0) return this.#write(to, line);
+    const held = { to, line };
+    this.#delayed.add(held);
+    setTimeout(() => this.#delayed.delete(held) && this.#write(to, line), delayMs);
   }
 
   #authenticate(socket: Socket, onSuccess: () => void): void {

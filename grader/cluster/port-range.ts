@@ -3,7 +3,8 @@ import { createServer, type Server } from "node:net";
 import { UsageError } from "#support/usage-error.ts";
 import { loopback } from "./peer-links.ts";
 
-const firstPort = 7_201;
+/** The client port of n1, unless it is busy. */
+export const firstPort = 7_201;
 const lastPort = 7_991;
 
 /** Consecutive free client ports from `first`. The peer ports, 1,000 higher, are free too. */

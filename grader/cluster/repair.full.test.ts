@@ -10,7 +10,7 @@ const matchPlacementWithout = (digits: string) =>
   new RegExp(`^(\\w+ on( n[^${digits}]){3}(, |\\n)){5}n1 `, "m");
 
 async function start(folder: string) {
-  const terminal = new ClusterProcess("19", `--data=${folder}`, "--nodes=5", "--split");
+  const terminal = new ClusterProcess("19", `--data=${folder}`, "--nodes=5", "--database=split");
   await terminal.waitForOutput(/Type help/);
   const port = Number(/ -p (\d+)/.exec(terminal.output)![1]);
   const client = await connect(port - (port % 10) + 5);
@@ -65,7 +65,7 @@ test("a node with a truncated disk stays down, and is replaced only once the oth
       },
       { timeout: 240_000, interval: 200 },
     );
-  const first = new ClusterProcess("19", `--data=${folder}`, "--basic");
+  const first = new ClusterProcess("19", `--data=${folder}`, "--database=basic");
   await first.waitForOutput(/Type help/);
   first.type("kill n2");
   await first.waitForStatus(/s1 has 2 of 3 replicas and no spare/);

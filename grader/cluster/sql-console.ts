@@ -1,4 +1,3 @@
-import { setTimeout as pause } from "node:timers/promises";
 import type { NodeId } from "#lib/sim";
 import type { GroupId, GroupPlacement } from "#protocol/19-your-database";
 import { UsageError } from "#support/usage-error.ts";
@@ -13,17 +12,28 @@ import {
   type KeyReport,
   type ShardQuery,
 } from "./commit/phases.ts";
+import type { ClusterData } from "./data/cluster-data.ts";
+import type { HelpEntry } from "./prompt/console-commands.ts";
+import { SqlPrompt } from "./prompt/sql-prompt.ts";
+import { ReplicaMover } from "./replica-mover.ts";
 import { getGroup, knownLayout, listGroups } from "./sql/key-layout.ts";
 import type { Supervisor } from "./supervisor.ts";
+import { waitUntil } from "./wait-until.ts";
 
 const outageIntervalMs = 500;
 /** How long an election may take, and how long a node may be silent before it counts as down. */
 const patienceMs = 10_000;
 
+/** The help text for typing SQL. */
+export const sqlHelp: readonly HelpEntry[] = [
+  ["SELECT 1;", "run SQL, on one line or several, up to a semicolon"],
+  ["\\dt, \\d accounts", "list the tables, or a table's columns"],
+];
+
 /** The services that a `SqlConsole` needs from the console that it is part of. */
 export interface SqlConsoleHost {
   readonly supervisor: Supervisor;
-  getPlacement(): GroupPlacement;
+  readonly data: ClusterData | undefined;
   kill(id: NodeId): Promise<void>;
   print(line: string): void;
 }
@@ -31,6 +41,9 @@ export interface SqlConsoleHost {
 /** The console's commands for chapters 14 and 19. It also keeps the nodes informed of the groups that are unavailable. */
 export class SqlConsole {
   aim: CommitAim | undefined;
+  /** Knows where the replicas are, once a node has reported their initial placement. */
+  mover: ReplicaMover | undefined;
+  readonly prompt: SqlPrompt;
   readonly #host: SqlConsoleHost;
   readonly #timer: NodeJS.Timeout;
   #killing = Promise.resolve();
@@ -38,6 +51,35 @@ export class SqlConsole {
   constructor(host: SqlConsoleHost) {
     this.#host = host;
     this.#timer = setInterval(() => this.informNodes(), outageIntervalMs).unref();
+    this.prompt = new SqlPrompt({
+      ...host,
+      chooseGateway: () => host.supervisor.pickRunning(this.#rankGateways()),
+      waitForKill: () => this.#killing,
+    });
+    const founders = host.data?.saved?.founders;
+    if (founders) this.setFounders(founders);
+  }
+
+  /** Records the initial members of the groups, unless they are known already. */
+  setFounders(founders: GroupPlacement): void {
+    if (this.mover) return;
+    const { data } = this.#host;
+    if (!data?.saved?.founders) data?.save({ founders });
+    this.mover = new ReplicaMover(founders, data?.saved?.changes, (changes) => data?.save({ changes }));
+    knownLayout.ranges = this.mover.ranges;
+  }
+
+  /** Whether a group has no leader, although it could elect one. A group that is moving has no known members, and doesn't count. */
+  get isElecting(): boolean {
+    return Object.keys(this.#health.placement).some((group) => this.#isElecting(group));
+  }
+
+  formatStatus(): string[] {
+    return [
+      ...(this.mover?.formatStatus() ?? []),
+      ...(this.aim ? [`${describeAim(this.aim)} Type heal to cancel.`] : []),
+      ...this.prompt.formatStatus(),
+    ];
   }
 
   /** Sends the outages and the range map to every node. */
@@ -49,14 +91,20 @@ export class SqlConsole {
 
   close(): void {
     clearInterval(this.#timer);
+    this.prompt.close();
   }
 
-  /** Returns the psql command for the running node that leads the fewest groups, so that it survives `kill leader`. */
+  /** Returns a psql command that connects to the cluster. */
   formatInvitation(): string {
-    const { ids, nodes, clientPorts } = this.#host.supervisor;
+    return `psql -h localhost -p ${this.#host.supervisor.clientPorts[this.#rankGateways()[0]!]}`;
+  }
+
+  /** Lists the nodes, starting with the running one that leads the fewest groups, since it is likely to survive `kill leader`. */
+  #rankGateways(): NodeId[] {
+    const { ids, nodes } = this.#host.supervisor;
     const getRank = (id: NodeId) =>
       nodes.get(id)!.state === "up" ? (nodes.get(id)!.status?.rank ?? 0) : listGroups().length + 1;
-    return `psql -h localhost -p ${clientPorts[ids.toSorted((one, other) => getRank(one) - getRank(other))[0]!]}`;
+    return ids.toSorted((one, other) => getRank(one) - getRank(other));
   }
 
   async execute(command: CommitCommand): Promise<void> {
@@ -101,12 +149,14 @@ export class SqlConsole {
 
   async #kill(group: GroupId | undefined, gateway?: NodeId): Promise<void> {
     const { kill, print } = this.#host;
+    const isOwnCommit = this.prompt.isRunning;
     const id = group === undefined ? gateway : await this.#waitForLeader(group);
     if (id === undefined) return print(`Group ${group} has no leader to kill. Type status to see why.`);
     await kill(id);
     const roles = [...(group ? [`the leader of ${group}`] : []), ...(id === gateway ? ["the gateway"] : [])];
     print(`Killed ${id}, ${roles.join(" and ")}. Restart it with: start ${id}`);
-    if (id === gateway && this.#host.supervisor.ids.some(this.#health.isUp))
+    // The prompt reconnects by itself.
+    if (id === gateway && !isOwnCommit && this.#host.supervisor.ids.some(this.#health.isUp))
       print(`To connect to another node: ${this.formatInvitation()}`);
   }
 
@@ -126,14 +176,19 @@ export class SqlConsole {
   }
 
   async #waitForLeader(group: GroupId): Promise<NodeId | undefined> {
-    const deadlineMs = performance.now() + patienceMs;
-    const canElect = () => this.#host.supervisor.ids.some((id) => !findOutages(this.#health, id)[group]);
-    while (!this.#health.findLeader(group) && canElect() && performance.now() < deadlineMs) await pause(50);
+    await waitUntil(() => !this.#isElecting(group), patienceMs);
     return this.#health.findLeader(group);
   }
 
+  #isElecting(group: GroupId): boolean {
+    const health = this.#health;
+    return (
+      !health.findLeader(group) && this.#host.supervisor.ids.some((id) => !findOutages(health, id)[group])
+    );
+  }
+
   get #health(): ClusterHealth {
-    const { supervisor, getPlacement } = this.#host;
+    const { supervisor } = this.#host;
     const isUp = (id: NodeId) => {
       const { state, lastSeenMs } = supervisor.nodes.get(id)!;
       return state === "starting" || (state === "up" && performance.now() - lastSeenMs < patienceMs);
@@ -144,6 +199,11 @@ export class SqlConsole {
         .filter((id) => isUp(id) && getTerm(id) >= 0)
         .sort((one, other) => getTerm(other) - getTerm(one))[0];
     };
-    return { placement: getPlacement(), isUp, isCut: (from, to) => supervisor.isCut(from, to), findLeader };
+    return {
+      placement: this.mover?.placement ?? {},
+      isUp,
+      isCut: (from, to) => supervisor.isCut(from, to),
+      findLeader,
+    };
   }
 }

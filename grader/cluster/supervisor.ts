@@ -5,15 +5,16 @@ import { bundleProgram } from "#engine/build/bundle-cache.mjs";
 import type { NodeId } from "#lib/sim";
 import { createTempFolder, removeFolder } from "#real-time/temp-folders.ts";
 import { Subprocess } from "#support/subprocess.ts";
+import { UsageError } from "#support/usage-error.ts";
 import type { ClientRequest, ClientResponse } from "./api/store-client.ts";
 import type { CommitPhase, KeyReport, ShardQuery } from "./commit/phases.ts";
 import type { NodeStatus } from "./composite-node.ts";
 import type {
   ClusterNodeConfig,
   CommitHold,
-  NodeConfirmation,
   NodeMetrics,
   NodeProcessMessage,
+  NodeReport,
   StoreProcessConfig,
   SupervisorMessage,
 } from "./node-protocol.ts";
@@ -36,11 +37,11 @@ export interface ProcessStatus {
 /** A notification from the supervisor about one node. "not started" means that the submission reached a `todo()`. */
 export type SupervisorEvent =
   | {
-      readonly type: "status" | "printed" | "crashed" | "not started" | "disk failed";
+      readonly type: "status" | "printed" | "crashed" | "not started" | "disk failed" | "port busy";
       readonly id: NodeId;
       readonly text: string;
     }
-  | { readonly type: "confirmed"; readonly id: NodeId; readonly confirmation: NodeConfirmation }
+  | { readonly type: "report"; readonly id: NodeId; readonly report: NodeReport }
   | (NodeProcessMessage & { readonly type: "held"; readonly id: NodeId })
   | { readonly type: "killed"; readonly id: NodeId }
   | { readonly type: "up"; readonly id: NodeId };
@@ -80,6 +81,9 @@ export class Supervisor {
   #ports: PortRange | undefined;
   #hold: CommitHold = { id: 0, after: undefined };
   #queryCount = 0;
+  /** The queries that haven't been answered, by ID. */
+  readonly #queries = new Map<number, { readonly child: Subprocess; finish(answer?: unknown): void }>();
+  #isClosed = false;
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
@@ -124,6 +128,37 @@ export class Supervisor {
     return getRank(best) > 0 ? best : undefined;
   }
 
+  /** Lists the nodes that are neither down, starting nor paused. */
+  listRunning(): NodeId[] {
+    return this.ids.filter((id) => this.nodes.get(id)!.state === "up");
+  }
+
+  /** Returns the first of some nodes that is running. Throws a `UsageError` if none is. */
+  pickRunning(ids: readonly NodeId[] = this.ids): NodeId {
+    const id = ids.find((other) => this.nodes.get(other)!.state === "up");
+    if (id !== undefined) return id;
+    const verb = this.nodes.get(ids[0]!)!.state === "paused" ? "resume" : "start";
+    throw new UsageError(`No node that could take the request is running. Type: ${verb} ${ids[0]}`);
+  }
+
+  get hasLinkFaults(): boolean {
+    return this.#linkFaults.size > 0;
+  }
+
+  /**
+   * Returns whether no node is still starting, and all that are running have connections to each other. Messages to and
+   * from a process arrive in order, so each node then also knows the faults of its links, and its earlier reports are in.
+   */
+  async areConnected(): Promise<boolean> {
+    if (this.ids.some((id) => this.nodes.get(id)!.state === "starting")) return false;
+    const running = this.listRunning();
+    const checks = running.map(async (id) => {
+      const peers = await this.#ask<NodeId[]>(id, { listLinks: true, queryId: ++this.#queryCount });
+      return running.every((other) => other === id || peers?.includes(other));
+    });
+    return (await Promise.all(checks)).every(Boolean);
+  }
+
   async open(): Promise<void> {
     this.program = await bundleProgram("cluster-node");
     this.#ports = await reservePorts(this.ids.length);
@@ -139,7 +174,8 @@ export class Supervisor {
 
   start(id: NodeId): void {
     const node = this.nodes.get(id)!;
-    if (node.state !== "down") return;
+    // After Ctrl+C, pasted commands keep arriving until the process has exited.
+    if (node.state !== "down" || this.#isClosed) return;
     const { count: _, writers, onEvent, ...config } = this.#options;
     const disk = join(this.#folder, `${id}.disk`);
     const file = statSync(disk, { throwIfNoEntry: false });
@@ -162,6 +198,7 @@ export class Supervisor {
       else this.#onMessage(id, message);
     });
     void child.ended.then(({ cause, stderr, summary }) => {
+      for (const query of this.#queries.values()) if (query.child === child) query.finish();
       if (this.#processes.get(id) !== child) return;
       this.#processes.delete(id);
       if (node.state === "down") return;
@@ -255,16 +292,14 @@ export class Supervisor {
     if (!child || this.nodes.get(id)!.state !== "up") return undefined;
     this.#send(id, query);
     return await new Promise((resolve) => {
-      const finish = (answer?: Answer) => {
+      const finish = (answer?: unknown) => {
         clearTimeout(timer);
-        stopListening();
-        resolve(answer);
+        this.#queries.delete(query.queryId);
+        resolve(answer as Answer | undefined);
       };
-      // A node that doesn't answer has died or is stuck, which `status` shows.
+      // A node that doesn't answer is stuck, which `status` shows.
       const timer = setTimeout(finish, queryTimeoutMs).unref();
-      const stopListening = child.onMessage((message: NodeProcessMessage) => {
-        if (message.type === "answer" && message.queryId === query.queryId) finish(message.answer as Answer);
-      });
+      this.#queries.set(query.queryId, { child, finish });
     });
   }
 
@@ -279,6 +314,7 @@ export class Supervisor {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     this.engine.close();
     await Promise.all(this.ids.map((id) => this.kill(id)));
     this.#ports?.release();
@@ -304,8 +340,10 @@ export class Supervisor {
       case "status":
         node.status = message.status;
         return onEvent({ type: "status", id, text: message.status.text });
-      case "confirmed":
-        return onEvent({ type: "confirmed", id, confirmation: message.confirmation });
+      case "report":
+        return onEvent({ ...message, id });
+      case "answer":
+        return this.#queries.get(message.queryId)?.finish(message.answer);
       case "metrics":
         node.metrics = message.metrics;
         return;
@@ -314,10 +352,11 @@ export class Supervisor {
       case "held":
         return message.holdId === this.#hold.id ? onEvent({ ...message, id }) : undefined;
       case "disk failed":
+      case "port busy":
         Object.assign(node, { state: "down", status: undefined });
         return onEvent({ type: message.type, id, text: message.reason });
       case "fault":
-        node.state = "down";
+        Object.assign(node, { state: "down", status: undefined });
         return onEvent({ type: message.isNotStarted ? "not started" : "crashed", id, text: message.reason });
     }
   }

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { gradePart } from "#book/test-server.ts";
 import { connect, runSql } from "#cluster/test-cluster.ts";
+import { expectTranscript, readExperiment } from "#cluster/test-experiment.ts";
 import { readPristineStubs } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import type { ChapterVerdict } from "#engine/runner/score.ts";
@@ -160,6 +161,13 @@ describe.skipIf(skipReason !== undefined)("on Windows", () => {
     const output = await waitForExit(cluster, 0);
     expect(output).toMatch(/^(> )?Valid: /m);
     expect(output).not.toContain("crashed");
+  });
+
+  test("chapter 01's experiment goes as the book prints it", async () => {
+    const experiment = readExperiment("01-first-node")!;
+    const cluster = await machine.start("npm run cluster 01 -- --temporary --against=solutions");
+    cluster.type(...experiment.commands, "quit");
+    expectTranscript(await waitForExit(cluster, 0), experiment);
   });
 
   test("chapter 14's cluster runs SQL", async () => {

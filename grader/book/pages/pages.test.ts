@@ -238,7 +238,7 @@ test.each(listChapters(projectRoot))(
     // So has each puzzle, reading and end of a core, any section that follows a puzzle, and the rest of a long lesson.
     const isExtra = (id: string, i: number) =>
       /^(puzzle-|what-you-just-built|recap$|going-further$)|-continued$/.test(id) ||
-      articles[i + 1]?.includes('"part-facts">Reading · ') ||
+      /"part-facts">(Reading|Experiment) · /.test(articles[i + 1] ?? "") ||
       (pageIds[i - 1]?.startsWith("puzzle-") && !/^(\d|invariants$)/.test(id));
     expect(pageIds.filter((id, i) => (isLocal ? /^\d/.test(id) : !isExtra(id, i)))).toEqual([
       ...parts.map(({ part, title }) => slugifyHeading(`${part} ${title}`)),

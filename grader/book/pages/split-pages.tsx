@@ -62,12 +62,12 @@ export function splitChapter(name: string, html: string, hasQuiz: boolean): Chap
   return pages.flatMap(splitLesson);
 }
 
-/** Names the page that a section starts if it is a reading, the recap or "Going further". */
+/** Names the page that a section starts if it is a reading, an experiment, the recap or "Going further". */
 function nameCorePage(section: string): Pick<ChapterPage, "label" | "title"> | undefined {
   const title = readHeading(section).text;
-  const isReading = section.includes('<p class="part-facts">Reading · ');
-  if (!isReading && title !== recapHeading && title !== goingFurtherHeading) return undefined;
-  return { label: isReading ? "Reading" : recapHeading, title };
+  const [, kind] = /<p class="part-facts">(Reading|Experiment) · /.exec(section) ?? [];
+  if (!kind && title !== recapHeading && title !== goingFurtherHeading) return undefined;
+  return { label: kind ?? recapHeading, title };
 }
 
 const stepTag = '<div class="lesson-step"';

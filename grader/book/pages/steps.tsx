@@ -29,7 +29,7 @@ export function formatLessons(html: string): string {
   const sections = html.split(/(?=<h2 id=")/).map((section) => {
     const [part] = /^\d\d\.\d+(?= )/.exec(readHeading(section).text) ?? [];
     const subtitled = section.replace(
-      /^(<h2 .*\n)<p><em>([^<]*\d points\b[^<]*|Reading · \d+ minutes)<\/em><\/p>/,
+      /^(<h2 .*\n)<p><em>([^<]*\d points\b[^<]*|(?:Reading|Experiment) · \d+ minutes)<\/em><\/p>/,
       (_, heading, facts) =>
         heading + renderToString(<p class="part-facts" dangerouslySetInnerHTML={{ __html: facts }} />),
     );

@@ -25,6 +25,7 @@ export async function serveHttp(
   const rejection = findRejection(request, value);
   if (rejection) return respond(...rejection);
   if (!client) return respond(400, sqlOnlyMessage);
+  if (request.method === "DELETE" && client.deleteRefusal) return respond(501, client.deleteRefusal);
   const key = request
     .url!.slice(1)
     .replace(/%(..)/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));

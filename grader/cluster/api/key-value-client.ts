@@ -39,6 +39,14 @@ export class KeyValueClient {
     await this.#request({ type: "put", key, value, ...(ttlMs !== undefined && { ttlMs }) });
   }
 
+  /** Says why the store can't delete a key, if it can't. */
+  get deleteRefusal(): string | undefined {
+    const { deleteNeeds } = this.features;
+    return (
+      deleteNeeds && `deleting a key needs the optional part ${deleteNeeds}: see npm run grade ${deleteNeeds}`
+    );
+  }
+
   async delete(key: string): Promise<void> {
     await this.#request({ type: "delete", key });
   }

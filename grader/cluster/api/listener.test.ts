@@ -16,7 +16,7 @@ async function startListener(language: "keys" | "SQL"): Promise<number> {
     0,
     language === "SQL" ? { engine } : { features: {} },
     () => async (request) => {
-      if ("sql" in request) return { port: null };
+      if (!("key" in request)) return { port: null };
       if (request.key === "lost") return { port: null };
       const { state, output = null } = kv.step(values.get(request.key) ?? null, request);
       values.set(request.key, state);

@@ -53,6 +53,7 @@ function requireCas(client: KeyValueClient): KeyValueClient {
 }
 
 async function deleteKey(client: KeyValueClient, key: string): Promise<number> {
+  if (client.deleteRefusal) throw new RedisError(`ERR ${client.deleteRefusal}`);
   if (client.features.hasCas)
     return (await client.replaceIf(key, null, (old) => old !== null)) === null ? 0 : 1;
   // Without compare-and-swap, the count has to come from a separate read, so concurrent deletes may both report 1.

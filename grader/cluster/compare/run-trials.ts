@@ -40,19 +40,26 @@ export async function runTrials(
   }
 }
 
+const historyFile = "cluster-history.jsonl";
+
+/** Saves a history in the format of `npm run check:history`, and returns the file's text. */
+export function saveHistory(operations: readonly OperationRecord[]): string {
+  const text = formatJsonLines(operations);
+  writeFileAtomic(statePath(chaptersRoot, historyFile), text);
+  return text;
+}
+
 /** Saves a history and checks it as `npm run check:history` would, so that the learner can repeat the check. */
 export async function saveAndCheckHistory(
   operations: readonly OperationRecord[],
   level?: IsolationLevel,
 ): Promise<number> {
-  const name = "cluster-history.jsonl";
-  const text = formatJsonLines(operations);
-  writeFileAtomic(statePath(chaptersRoot, name), text);
+  const text = saveHistory(operations);
   // Another cluster may replace the saved file before the checker opens it, so the checker gets a copy.
   const folder = createTempFolder();
   try {
-    writeFileAtomic(join(folder, name), text);
-    return await checkHistoryFile(join(folder, name), { level });
+    writeFileAtomic(join(folder, historyFile), text);
+    return await checkHistoryFile(join(folder, historyFile), { level });
   } finally {
     await removeFolder(folder);
   }

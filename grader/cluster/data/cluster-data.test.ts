@@ -33,7 +33,7 @@ test("other code has its own folder, and so do flags that don't fit the data", a
 test("data that would be misread is refused", async () => {
   const data = await create(join(root, "refused"));
   data.assertFits(store, {});
-  expect(() => data.assertFits(store, { count: 5 })).toThrow("a cluster with --nodes=3 --basic");
+  expect(() => data.assertFits(store, { count: 5 })).toThrow("a cluster with --nodes=3 --database=basic");
   expect(() => data.assertFits(raftStore, {})).toThrow("belongs to 19-your-database");
   data.save({ format: "1.0" });
   expect(() => data.assertFits(store, {})).toThrow("is in format 1.0");

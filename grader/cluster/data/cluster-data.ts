@@ -15,7 +15,6 @@ import { displayPath, isFolder, writeFileAtomic } from "#support/files.ts";
 import { lockFolder } from "#support/folder-lock.mjs";
 import { UsageError } from "#support/usage-error.ts";
 import type { NodeStatus } from "../composite-node.ts";
-import type { MigrationProgress } from "../operator.ts";
 import type { PlacementChanges } from "../replica-mover.ts";
 import { sqlFormatVersion } from "../sql/format-version.ts";
 import type { StoreDefinition } from "../stores/store.ts";
@@ -28,7 +27,7 @@ const fileFormatVersion = 1;
 /** The choices that are fixed when a cluster is created, because its disks would mean something else under others. */
 export interface ClusterShape {
   readonly count?: number | undefined;
-  /** The flag that selects the main class, such as "split", if the store has several. */
+  /** The value of `--database` that selects the main class, such as "split", if the store has several. */
   readonly variant?: string | undefined;
 }
 
@@ -48,11 +47,12 @@ export interface ClusterManifest extends ClusterShape {
   readonly changes?: PlacementChanges;
   /** The nodes that have been replaced, in order. Each successor has the next number after `count`. */
   readonly retired?: readonly string[];
-  readonly migration?: MigrationProgress;
+  /** The progress of a migration, in a form that its chapter's extension of the console chooses. */
+  readonly migration?: unknown;
 }
 
-function getFormat({ language }: StoreDefinition): string {
-  return language === "SQL" ? `${fileFormatVersion}.${sqlFormatVersion}` : `${fileFormatVersion}`;
+function getFormat({ language, layoutVersion }: StoreDefinition): string {
+  return [fileFormatVersion, language === "SQL" && sqlFormatVersion, layoutVersion].filter(Boolean).join(".");
 }
 
 /** Returns undefined if the folder has no manifest, or if it is damaged. */
@@ -190,7 +190,7 @@ export class ClusterData {
           "The release that wrote it can still open it.",
       );
     } else if (!hasShape(saved, shape)) {
-      const flags = `--nodes=${saved.count}${saved.variant ? ` --${saved.variant}` : ""}`;
+      const flags = `--nodes=${saved.count}${saved.variant ? ` --database=${saved.variant}` : ""}`;
       throw this.createRefusal(`belongs to a cluster with ${flags}, which can't be changed.`);
     }
   }

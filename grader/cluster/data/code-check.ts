@@ -80,7 +80,8 @@ export async function writeMarker(
   supervisor: Supervisor,
 ): Promise<void> {
   const { codeHash, markers, runCount } = data.saved!;
-  if (codeHash !== undefined) return;
+  // A store with requests of its own has no key in which to put one.
+  if (codeHash !== undefined || store.language === "custom") return;
   const id = `workbook:marker:${runCount}`;
   const sql = markerTables.flatMap((table): Statement[] => [
     { type: "CreateTable", table },

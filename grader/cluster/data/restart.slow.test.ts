@@ -6,8 +6,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { expect, inject, test, vi } from "vitest";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { Stream } from "#lib/random";
+import { fullMigration } from "#suites/18-from-one-node-to-many/store/operator.ts";
 import { createTestFolder } from "#support/test-folder.ts";
-import { fullMigration } from "../operator.ts";
 import { connect, runSql } from "../test-cluster.ts";
 import { ClusterProcess, clientsAreServed } from "../test-process.ts";
 
@@ -192,7 +192,7 @@ test.for(campaigns)(
   { timeout: 1_800_000 },
   async ({ chapter, roundCount }) => {
     const folder = createTestFolder();
-    const flags = chapter === "19" ? ["--nodes=4", "--split"] : [];
+    const flags = chapter === "19" ? ["--nodes=4", "--database=split"] : [];
     const random = new Stream(1, "rounds");
     const acknowledged: string[] = [];
     const changes: RegExp[] = [];
@@ -209,7 +209,7 @@ test.for(campaigns)(
       ).toEqual([]);
       expect((await query(unexplainedBalancesSql)).rows).toEqual([]);
       // The list of groups ends the status, unless a change is still in progress.
-      await terminal.waitForStatus(/s1 on .*\nn1 /);
+      await terminal.waitForStatus(/s1 on .*\n> status/);
       for (const change of changes) await terminal.waitForStatus(change);
       terminal.type("load 1");
       if (round === roundCount) {

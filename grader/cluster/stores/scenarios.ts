@@ -21,7 +21,7 @@ import type { ChapterModules, StoreDefinition, StoreRequest, StoreResponse } fro
  */
 
 /** The time after which a client gives up on a request, by query language. */
-const timeoutMs = { keys: 1_500, SQL: 4_000, none: 0 };
+const timeoutMs = { keys: 1_500, SQL: 4_000, custom: 0, none: 0 };
 
 /** The faults of every scenario, and how long they and the recovery last. */
 export const times = { faults: faultKinds, faultsMs: 2_000, healMs: 20_000 };

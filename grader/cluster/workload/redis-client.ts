@@ -104,13 +104,16 @@ function toCommand(input: KvInput): readonly string[] {
 }
 
 /**
- * The hot keys, one per shard of chapter 05. The prefix keeps them clear of keys that the user writes by hand, which
+ * The hot keys, unless a store chooses its own. The prefix keeps them clear of keys that the user writes by hand, which
  * the recorded history wouldn't include.
  */
-const keys = ["load:1", "load:2", "load:3", "load:4"];
+const defaultKeys: readonly string[] = ["load:1", "load:2", "load:3", "load:4"];
 
 /** Creates a workload of reads and writes on a few hot keys, so that clients contend. */
-export function createKvWorkload(openConnection: ClientWorkload["connect"]): ClientWorkload {
+export function createKvWorkload(
+  openConnection: ClientWorkload["connect"],
+  keys = defaultKeys,
+): ClientWorkload {
   return {
     connect: openConnection,
     next(ref): KvInput {

@@ -11,12 +11,17 @@ export async function createWorkload(
   store: StoreDefinition,
   clientPorts: PortMap,
   onViolation: (reason: string) => void,
+  hotKeys?: readonly string[],
 ): Promise<ClientWorkload> {
   if (store.language === "none")
     throw new UsageError("These nodes have no clients: they only run failure detection.");
+  if (store.language === "custom")
+    throw new UsageError(
+      "This cluster has no automatic clients. Type help to see the requests that you can make.",
+    );
   const ports = Object.values(clientPorts);
   if (store.language === "SQL") return await createBankWorkload(ports, onViolation);
-  const base = createKvWorkload((clientIndex) => new RedisConnection(ports, clientIndex));
+  const base = createKvWorkload((clientIndex) => new RedisConnection(ports, clientIndex), hotKeys);
   const operations = store.createOperations?.();
   if (!operations) return base;
   const random = new Stream(Date.now(), "workload");

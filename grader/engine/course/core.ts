@@ -11,7 +11,13 @@ export const goingFurtherHeading = "Going further";
 /** The heading of a core's last section. */
 export const recapHeading = "Recap";
 
-/** A section of a core that takes time: a part, or a reading, which starts with a line such as "*Reading · 10 minutes*". */
+/** The heading of the section in which the learner runs their code as real processes. */
+export const experimentHeading = "Run it for real";
+
+/**
+ * A section of a core that takes time: a part, or a reading, which starts with a line such as "*Reading · 10 minutes*".
+ * An experiment counts as a reading, and has "Experiment" in that line.
+ */
 export interface CoreSection {
   /** The part's ID, such as "07.1". A reading has none. */
   readonly part?: string;
@@ -27,7 +33,9 @@ export function readCoreText(chapterText: string): string {
 
 /** Lists the parts and readings of a chapter's core, in order. Without the rubric, a part has 0 minutes. */
 export function listCoreSections(chapterText: string, rubric?: Pick<Rubric, "parts">): CoreSection[] {
-  const sections = readCoreText(chapterText).matchAll(/^## (.*)(?:\s+\*Reading · (\d+) minutes\*)?/gm);
+  const sections = readCoreText(chapterText).matchAll(
+    /^## (.*)(?:\s+\*(?:Reading|Experiment) · (\d+) minutes\*)?/gm,
+  );
   return [...sections].flatMap(([, heading = "", readingMinutes]): CoreSection[] => {
     const place = { heading, anchor: slugifyHeading(heading) };
     const [part] = /^\d\d\.\d+(?= )/.exec(heading) ?? [];

@@ -167,7 +167,7 @@ const chapterSpecificPaths = [
   /\/\d\d[-/]/,
   // The cluster's console, its SQL front end and the stores' shared pieces are built on particular exercises.
   /^grader\/cluster\/(commit|sql|stores)\/|^grader\/cli\/commands\/cluster\.ts$/,
-  /^grader\/cluster\/(composite-node|console|controller-main|node-protocol|operator|repair-host|replica-mover|sql-console)\.ts$/,
+  /^grader\/cluster\/(composite-node|controller-main|node-protocol|replica-mover|sql-console)\.ts$/,
   // These are about the course as a whole: its map, the plans for a term, its old numbers, and the examples in help messages.
   /\/(diagrams\/database-map\.tsx|syllabus\/plans\.ts|course\/commands\.mjs|releases\/renumbering\.ts)$/,
   // These measure or test the project on particular chapters.

@@ -124,6 +124,7 @@ export const store: StoreDefinition = {
   language: "keys",
   usesEveryDisk: true,
   requires: { "12-raft": raftParts, "13-replicated-kv": ["13.1", "13.2", "13.3"] },
+  listVoters: (members) => members,
   getFeatures: (isImplemented) => ({ hasCas: true, hasTtl: isImplemented("13.5") }),
   createNode: (config) => createCompositeNode(() => new SessionProgram(config)),
 };

@@ -4,7 +4,6 @@ import {
   NodeComponent,
   type NodeStatus,
 } from "#cluster/composite-node.ts";
-import type { OperatorInstruction } from "#cluster/operator.ts";
 import { type LogComponent, raftParts } from "#cluster/stores/raft-log.ts";
 import { ShardReplica, sendToReplicas } from "#cluster/stores/shard-replica.ts";
 import type { StoreDefinition, StoreNodeConfig, StoreRequest, StoreResponse } from "#cluster/stores/store.ts";
@@ -12,6 +11,7 @@ import type { KvInput } from "#lib/check";
 import type { HostContext } from "#lib/component";
 import { type AnyNode, app, type NodeId } from "#lib/sim";
 import type { Done, Exercise, Get, Put, RpcRequest } from "#protocol/18-from-one-node-to-many";
+import type { OperatorInstruction } from "./operator.ts";
 import { OrderGenerator } from "./orders.ts";
 import { VersionedRowStore } from "./versioned-row-store.ts";
 
@@ -116,7 +116,7 @@ export const store: StoreDefinition = {
   minNodes: { count: 2, reason: "a migration needs at least 2 processes, one for each store." },
   topology: "n1 is the old store. Every other node runs a gateway and a replica of the new store.",
   requires: { "18-from-one-node-to-many": ["18.1", "18.4"], "12-raft": raftParts },
-  listGateways: (members) => placeStore("new", members),
+  listVoters: (members) => placeStore("new", members),
   createOperations: () => new OrderGenerator(),
   createNode(config) {
     const ProgramClass = placeStore("old", config.members).includes(config.self)

@@ -1,10 +1,4 @@
 import {
-  type GatewayConfirmation,
-  MigrationOperator,
-  type MigrationStep,
-  resendIntervalMs,
-} from "#cluster/operator.ts";
-import {
   buildCluster,
   createKvClient,
   createNodeIds,
@@ -18,6 +12,12 @@ import { History } from "#lib/history";
 import { type Scenario, scenario } from "#lib/nemesis";
 import { type AnyApplication, type Json, type NodeId, violationOf } from "#lib/sim";
 import { placeStore, store } from "./index.ts";
+import {
+  type GatewayConfirmation,
+  MigrationOperator,
+  type MigrationStep,
+  resendIntervalMs,
+} from "./operator.ts";
 import { OrderGenerator } from "./orders.ts";
 
 /**

@@ -1,8 +1,8 @@
 import { expect, inject, test } from "vitest";
-import { fullMigration } from "#cluster/operator.ts";
 import { loadModules, testSubstitutes, testWrongAnswer } from "#cluster/stores/test-store.ts";
 import { run } from "#lib/nemesis";
 import { store } from "./index.ts";
+import { fullMigration } from "./operator.ts";
 import { createMigrationScenario } from "./scenario.ts";
 
 test("the store is linearizable under all faults", async () => {

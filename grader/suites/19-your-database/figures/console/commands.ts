@@ -1,7 +1,6 @@
 /* The inputs that aren't SQL. They are spelled as in psql, and in the console of `npm run cluster 19`. */
 
 import { commitHelp, describeAim, formatKeyReports, parseCommitCommand } from "#cluster/commit/phases.ts";
-import { quoteLiteral } from "#cluster/sql/wire.ts";
 import type { ConsoleCluster } from "./cluster.ts";
 import { type ConsoleOutput, listLinks, toLinkId } from "./data.ts";
 
@@ -15,19 +14,6 @@ const help = [
 ];
 
 const say = (text: string, kind: ConsoleOutput["kind"] = "text"): ConsoleOutput[] => [{ kind, text }];
-
-/** Returns the SQL that a backslash command stands for, or else the input itself. */
-export function expandBackslash(text: string): string {
-  const [, table] = /^\\d\s+("[^"]+"|[^\s;]+)\s*;?$/.exec(text) ?? [];
-  if (table !== undefined)
-    return `SELECT attname AS "Column", format_type(atttypid, atttypmod) AS "Type",
-      CASE WHEN attnotnull THEN 'not null' END AS "Nullable", pg_get_expr(adbin, adrelid) AS "Default"
-      FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
-      WHERE attrelid = ${quoteLiteral(table)}::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum`;
-  if (!/^\\dt?\s*;?$/.test(text)) return text;
-  return `SELECT relname AS "Name", CASE relkind WHEN 'r' THEN 'table' ELSE 'view' END AS "Type" FROM pg_class
-    WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r'${text.includes("t") ? "" : ", 'v'"}) ORDER BY 1`;
-}
 
 /** Runs a command, and returns what the cluster hasn't announced itself. Returns undefined if the text is SQL. */
 export function runCommand(cluster: ConsoleCluster, text: string): ConsoleOutput[] | undefined {

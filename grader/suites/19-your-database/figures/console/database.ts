@@ -5,6 +5,7 @@ import {
   type EngineScope,
 } from "#cluster/sql/engine-protocol.ts";
 import { catalogKey } from "#cluster/sql/key-layout.ts";
+import { expandBackslash, numericTypes } from "#cluster/sql/psql-style.ts";
 import { QueryProtocol } from "#cluster/sql/query-protocol.ts";
 import { SqlSession } from "#cluster/sql/session.ts";
 import { StoreTransaction } from "#cluster/sql/store-transaction.ts";
@@ -19,7 +20,7 @@ import {
 import type { SqlInput } from "#cluster/stores/store.ts";
 import { nameGroup } from "#suites/19-your-database/scene/layers.ts";
 import { ConsoleCluster } from "./cluster.ts";
-import { expandBackslash, runCommand } from "./commands.ts";
+import { runCommand } from "./commands.ts";
 import {
   type ClusterImage,
   type ConsoleEntry,
@@ -164,7 +165,9 @@ export class ConsoleDatabase {
     if (isDdl) return;
     const query = createPlainQuery(`TABLE public.${quoteIdentifier(table.name)}`);
     const columns = readColumns(splitMessages(await this.#engine("run", scope, query, "portal")).at(-1)!);
-    const balanceIndex = columns.findIndex(({ name, isNumeric }) => name === "balance" && isNumeric);
+    const balanceIndex = columns.findIndex(
+      ({ name, dataTypeID }) => name === "balance" && numericTypes.includes(dataTypeID),
+    );
     this.#cluster.table = { name: table.name, storageName: table.storageName, balanceIndex };
   }
 }

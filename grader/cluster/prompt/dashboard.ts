@@ -28,11 +28,18 @@ export class Dashboard {
     this.#screen = screen;
     this.#getStatus = getStatus;
     this.#timer = setInterval(() => this.refresh(), refreshMs).unref();
-    readline.on("line", this.#echoInput);
+    readline.on("line", this.#eraseInput);
   }
 
   print(line: string): void {
     this.#draw(this.#rowsBelow(), `${line}\n`);
+  }
+
+  /** Draws the dashboard at once, above a prompt that may have changed. */
+  redraw(prompt = this.#readline.getPrompt()): void {
+    const rowsBelow = this.#rowsBelow();
+    this.#readline.setPrompt(prompt);
+    this.#draw(rowsBelow, "");
   }
 
   refresh(): void {
@@ -50,15 +57,15 @@ export class Dashboard {
   /** Stops refreshing, and erases the dashboard and the prompt. */
   close(): void {
     clearInterval(this.#timer);
-    this.#readline.off("line", this.#echoInput);
+    this.#readline.off("line", this.#eraseInput);
     this.#screen.write(`${cursorUp(this.#drawn.length + this.#rowsBelow())}\x1b[J`);
     this.#drawn = [];
   }
 
-  /** Moves a submitted input line into the scrollback. At this point, the cursor is on the row below that line. */
-  readonly #echoInput = (line: string) => {
+  /** Erases a submitted line, which the caller prints when it gets to it. At this point, the cursor is on the row below that line. */
+  readonly #eraseInput = (line: string) => {
     const input = `${this.#readline.getPrompt()}${line}`;
-    this.#draw(Math.floor(input.length / this.#screen.columns) + 1, `${input}\n`);
+    this.#draw(Math.floor(input.length / this.#screen.columns) + 1, "");
   };
 
   /** Erases the dashboard, writes `text`, and redraws below it. `rowsBelow` is the cursor's offset from the prompt. */

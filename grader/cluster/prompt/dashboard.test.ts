@@ -85,6 +85,7 @@ test("preserves the input line while the status above it changes", () => {
         typed += text;
       } else if (kind === 4) {
         keys.emit("data", "\r");
+        dashboard.print(`> ${typed}`);
         scrollback.push(...wrapRows(`> ${typed}`).map((row) => row.trimEnd()));
         typed = "";
       } else if (kind === 5) {

@@ -1,13 +1,17 @@
 import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
+import type {
+  ControllerEnvelope,
+  ControllerProcessConfig,
+  NodeProcessMessage,
+} from "#cluster/node-protocol.ts";
+import { moveRetryMs, type ReplicaMover } from "#cluster/replica-mover.ts";
+import type { ClusterPlan, Supervisor } from "#cluster/supervisor.ts";
 import type { NodeId } from "#lib/sim";
 import type { MoveReplica, Pong, ReplicaMoved } from "#protocol/19-your-database";
 import { createTempFolder, removeFolder } from "#real-time/temp-folders.ts";
 import { Subprocess } from "#support/subprocess.ts";
 import { UsageError } from "#support/usage-error.ts";
-import type { ControllerEnvelope, ControllerProcessConfig, NodeProcessMessage } from "./node-protocol.ts";
-import { moveRetryMs, type ReplicaMover } from "./replica-mover.ts";
-import type { ClusterPlan, Supervisor } from "./supervisor.ts";
 
 /** A user who kills a node to see what happens has time to start it again. */
 export const repairTiming = { retryMs: moveRetryMs, suspectMs: 2_000, deadMs: 10_000 };
@@ -85,7 +89,7 @@ export class RepairHost {
     const { ids } = this.#supervisor;
     // In a partition, the controller is on the larger side.
     if (!ids.includes(node) || this.#supervisor.isInMinority(node)) return;
-    if (message.type === "Ping") this.#supervisor.instruct(node, message);
+    if (message.type === "Ping") this.#supervisor.instruct(node, { instruction: message });
     if (message.type !== "MoveReplica") return;
     const { requestId, group, from, to } = message;
     try {
@@ -95,7 +99,7 @@ export class RepairHost {
           `The controller has declared ${from} dead, and is rebuilding its replica of ${group} on ${to}.`,
         );
       }
-      this.#supervisor.instruct(node, this.#moves.get(requestId)!);
+      this.#supervisor.instruct(node, { instruction: this.#moves.get(requestId)! });
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       this.#giveUp(`it asked to move ${group} from ${from} to ${to}. ${error.message}`);

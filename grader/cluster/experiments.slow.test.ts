@@ -1,0 +1,120 @@
+/* Plays the book's experiments, and a beginner's mistakes, at the prompt of real clusters. */
+
+import { once } from "node:events";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { expect, inject, onTestFinished, test } from "vitest";
+import { projectRoot, solutionPath } from "#engine/course/paths.ts";
+import { Subprocess } from "#support/subprocess.ts";
+import { createTestFolder } from "#support/test-folder.ts";
+import { loopback } from "./peer-links.ts";
+import { listStoreChapters } from "./stores/registry.ts";
+import { expectTranscript, readExperiment } from "./test-experiment.ts";
+import { ClusterProcess, clientsAreServed } from "./test-process.ts";
+
+const isFull = inject("tier") === "full";
+const slugs = listStoreChapters().filter(readExperiment);
+
+/** Pastes all of an experiment's commands at once, and returns the output. */
+async function play(slug: string, flags: readonly string[]): Promise<string> {
+  const { args, commands } = readExperiment(slug)!;
+  const child = new Subprocess(process.execPath, ["grader/cli.mjs", "cluster", ...args, ...flags], {
+    cwd: projectRoot,
+  });
+  onTestFinished(() => void child.kill());
+  child.getInput()?.end([...commands, "quit", ""].join("\n"));
+  await child.ended;
+  return child.output;
+}
+
+/** Returns the flags that run our solution with one edit. */
+function editSolution(slug: string, file: string, from: string | RegExp, to: string): string[] {
+  const folder = createTestFolder();
+  cpSync(solutionPath(projectRoot, slug), folder, { recursive: true });
+  const text = readFileSync(join(folder, file), "utf8");
+  expect(text).toMatch(from);
+  writeFileSync(join(folder, file), text.replace(from, to));
+  return [`--against=${folder}`, "--trust"];
+}
+
+test("eight cores have an experiment", () => {
+  expect(slugs.map((slug) => slug.slice(0, 2)).join(" ")).toBe("01 03 04 05 10 12 14 19");
+});
+
+test.each(slugs)("the experiment of %s goes as the book prints it", async (slug) => {
+  // Our solution to chapter 19 has optional parts, which a reader of its core doesn't.
+  const coreOnly = slug.startsWith("19") ? ["--database=basic", "--manual", "--temporary"] : [];
+  expectTranscript(await play(slug, ["--against=solutions", ...coreOnly]), readExperiment(slug)!);
+});
+
+test.runIf(isFull)("without its sync, the server forgets its sales", async () => {
+  const slug = "01-first-node";
+  const output = await play(slug, editSolution(slug, "server.ts", "ctx.disk.sync();", ""));
+  expect(output).toMatch(/Started n1.\n> sold\nServer: +ok, 0 sold\nIdempotentServer: ok, 2 sold/);
+});
+
+test("without the sync of its commit record, the coordinator aborts a committed transfer", async () => {
+  const slug = "10-two-phase-commit";
+  const output = await play(slug, editSolution(slug, "coordinator.ts", /.*The commit point.*/, ""));
+  expect(output).toMatch(/decision\nn1: commit.*learned the outcome of \S+ abort.*A 90, B 110/s);
+});
+
+test("an exception is reported with its line, and with what to do", async () => {
+  const flags = editSolution("01-first-node", "server.ts", "ctx.disk.sync();", 'throw new Error("oops");');
+  const terminal = new ClusterProcess("01", "--nodes=2", ...flags);
+  terminal.type("sell 1");
+  await terminal.waitForOutput(/n1 crashed: .*oops.*server\.ts:\d+.*\nType quit, fix the code/);
+});
+
+test("a store without its optional parts refuses deletes, and is checked only for what it guarantees", async () => {
+  const unwritten =
+    'import { todo } from "#lib/exercise";\nexport class Replica$1 {\none() { todo("04.4"); } two() { todo("04.7"); }';
+  const terminal = new ClusterProcess(
+    "04",
+    ...editSolution("04-quorum-store", "replica.ts", /export class Replica(.*) \{/, unwritten),
+  );
+  terminal.type("del x", 'set é "a b"', "load 2");
+  await terminal.waitForStatus(clientsAreServed);
+  const url = `http://${loopback}:${/-p (\d+)/.exec(terminal.output)?.[1]}/é`;
+  expect((await fetch(url, { method: "DELETE" })).status).toBe(501);
+  expect(await (await fetch(url)).text()).toBe("a b");
+  terminal.type("quit");
+  expect(await terminal.exitCode(), terminal.output).toBe(0);
+  expect(terminal.output).toMatch(
+    /needs the optional part 04\.4.*Valid: .*Linearizability\swasn't\schecked/s,
+  );
+});
+
+test("a node whose port was taken says so, and the ring's clients wait for it", async () => {
+  const terminal = new ClusterProcess("05");
+  terminal.type("load 2", "kill n1");
+  await terminal.waitForOutput(/Killed n1/);
+  const port = Number(/-p (\d+)/.exec(terminal.output)?.[1]) + 1_000;
+  const squatter = createServer((socket) => socket.destroy()).listen(port, loopback);
+  await once(squatter, "listening");
+  terminal.type("start n1");
+  await terminal.waitForOutput(/n1 can't start, because another program has taken its port/);
+  await once(squatter.close(), "close");
+  terminal.type("start n1");
+  await terminal.waitForOutput(/taken its port.*wrote every key again/s);
+  terminal.type("quit");
+  expect(await terminal.exitCode(), terminal.output).toBe(0);
+});
+
+test.runIf(isFull)(
+  "the rest of a transaction that has lost its connection doesn't run on another",
+  async () => {
+    const terminal = new ClusterProcess("14");
+    terminal.type(
+      "CREATE TABLE t",
+      "(id INT PRIMARY KEY);",
+      "BEGIN; INSERT INTO t VALUES (1);",
+      "kill all",
+      "start all",
+    );
+    terminal.type("INSERT INTO t VALUES (2);", "COMMIT;", "SELECT * FROM t;", "SELECT 1", "quit");
+    expect(await terminal.exitCode(), terminal.output).toBe(0);
+    expect(terminal.output).toMatch(/was rolled back.*\(0 rows\).*no semicolon ended it/s);
+  },
+);
