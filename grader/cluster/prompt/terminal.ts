@@ -87,9 +87,10 @@ export class PromptTerminal {
     const word = /\S*$/.exec(line)![0];
     const words = this.#session?.listWords(line.slice(0, line.length - word.length)) ?? [];
     const { completion, choices } = completeWord(word, words);
+    if (completion !== word) return [[completion], word];
     // readline's own list would be written over the dashboard.
-    if (completion === word && choices.length > 1) this.print(choices.join("  "));
-    return [[completion], word];
+    if (choices.length > 1) this.print(choices.join("  "));
+    return [[], word];
   }
 }
 
