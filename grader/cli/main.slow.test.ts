@@ -96,7 +96,7 @@ test("under npm, paths are relative to the user's folder, type errors come first
   expect(await runInFolder("hint")).toMatch(/^90\.1 Add\n\n +A question.*2 left/s);
 });
 
-test("a lesson ends at its failing step unless points are wanted, and its suspects wait for a hint", async () => {
+test("an unfinished lesson shows its steps but saves its points, and its suspects wait for a hint", async () => {
   const root = copyFixture("lesson");
   const suite = join(root, "grader/suites/90-counter/1-add.test.ts");
   let step = 0;

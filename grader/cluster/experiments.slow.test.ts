@@ -44,7 +44,7 @@ test("eight cores have an experiment", () => {
 
 test.each(slugs)("the experiment of %s goes as the book prints it", async (slug) => {
   // Our solution to chapter 19 has optional parts, which a reader of its core doesn't.
-  const coreOnly = slug.startsWith("19") ? ["--database=basic", "--manual", "--temporary"] : [];
+  const coreOnly = slug.startsWith("19") ? ["--database=basic", "--manual"] : [];
   expectTranscript(await play(slug, ["--against=solutions", ...coreOnly]), readExperiment(slug)!);
 });
 

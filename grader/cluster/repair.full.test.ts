@@ -7,7 +7,7 @@ import { ClusterProcess } from "./test-process.ts";
 
 /** Matches a status in which no move is in progress, and none of these nodes has a replica. */
 const matchPlacementWithout = (digits: string) =>
-  new RegExp(`^(\\w+ on( n[^${digits}]){3}(, |\\n)){5}n1 `, "m");
+  new RegExp(`^(\\w+ on( n[^${digits}]){3}(, |\\n)){5}> status`, "m");
 
 async function start(folder: string) {
   const terminal = new ClusterProcess("19", `--data=${folder}`, "--nodes=5", "--database=split");

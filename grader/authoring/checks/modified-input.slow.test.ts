@@ -19,14 +19,20 @@ beforeAll(async () => {
 });
 afterAll(() => grader.close());
 
-test.for(variants)("$name of $slug costs between a twentieth and a tenth of its part", async (variant) => {
-  const { parts } = await grader.grade({
-    chapter: variant.slug,
-    overlay: buildVariantOverlay(projectRoot, variant.slug, variant.name),
-    parts: [variant.expect?.part ?? ""],
-    runs: 30,
-  });
-  const [percentLost] = parts.map(({ points, maxPoints }) => Math.round(100 - (100 * points) / maxPoints));
-  expect(percentLost).toBeGreaterThanOrEqual(5);
-  expect(percentLost).toBeLessThanOrEqual(10);
-});
+test.for(variants)(
+  "$name of $slug costs between a twentieth and a tenth of the tests' points",
+  async (variant) => {
+    const { parts } = await grader.grade({
+      chapter: variant.slug,
+      overlay: buildVariantOverlay(projectRoot, variant.slug, variant.name),
+      parts: [variant.expect?.part ?? ""],
+      runs: 30,
+    });
+    // The tests share three quarters of the part.
+    const [percentLost] = parts.map(({ points, maxPoints }) =>
+      Math.round((100 * (maxPoints - points)) / (0.75 * maxPoints)),
+    );
+    expect(percentLost).toBeGreaterThanOrEqual(5);
+    expect(percentLost).toBeLessThanOrEqual(10);
+  },
+);

@@ -236,8 +236,12 @@ test("a handout of selected chapters doesn't mention the others", async () => {
 
 test("a handout has the labs and stores of its own chapters", () => {
   const { paths } = collectGraderFiles(projectRoot, selectChapters(projectRoot, "01,10,13"));
-  expect(paths.filter((path) => /\/(lab|store)\/index\.ts$/.test(path))).toEqual([
+  expect(paths.filter((path) => /\/(lab|store)\/(index|console)\.ts$/.test(path))).toEqual([
+    "grader/suites/01-first-node/store/console.ts",
+    "grader/suites/01-first-node/store/index.ts",
     "grader/suites/10-two-phase-commit/lab/index.ts",
+    "grader/suites/10-two-phase-commit/store/console.ts",
+    "grader/suites/10-two-phase-commit/store/index.ts",
     "grader/suites/13-replicated-kv/lab/index.ts",
     "grader/suites/13-replicated-kv/store/index.ts",
   ]);

@@ -20,6 +20,8 @@ export class PromptTerminal {
   readonly #arrivalsMs: number[] = [];
   #session: PromptSession | undefined;
   #dashboard: Dashboard | undefined;
+  /** Runs while a transcript is being pasted. */
+  #pasteTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
   #isAbandoned = false;
 
@@ -31,7 +33,7 @@ export class PromptTerminal {
       historySize: 500,
       completer: (line: string) => this.#complete(line),
     });
-    this.#input.on("line", () => this.#arrivalsMs.push(performance.now()));
+    this.#input.on("line", (line) => this.#noteArrival(line));
     // Start buffering input now, because piped commands arrive before the nodes are up.
     this.#lines = this.#input[Symbol.asyncIterator]();
     // readline intercepts Ctrl+C, so forward it.
@@ -81,6 +83,18 @@ export class PromptTerminal {
   abandon(): void {
     this.#isAbandoned = true;
     this.close();
+  }
+
+  #noteArrival(line: string): void {
+    this.#arrivalsMs.push(performance.now());
+    if (!this.#pasteTimer && !line.startsWith("> ")) return;
+    clearTimeout(this.#pasteTimer);
+    this.#pasteTimer = setTimeout(() => {
+      this.#pasteTimer = undefined;
+      // A selection often lacks the last newline, which leaves a line of output at the prompt.
+      if (this.#input.terminal && !this.#isClosed && !this.#input.line.startsWith("> "))
+        this.#input.write(null, { ctrl: true, name: "u" });
+    }, pasteGapMs).unref();
   }
 
   #complete(line: string): [completions: string[], word: string] {

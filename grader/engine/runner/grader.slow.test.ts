@@ -57,7 +57,7 @@ test("a violated invariant is reported with its message and replay string", asyn
     "add.ts": `export function add(a: number, b: number): number { return a + b + 1; }\n${words}`,
   });
   expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(verdict.parts[0]?.points).toBe(667);
+  expect(verdict.parts[0]?.points).toBe(500);
   expect(verdict.parts[0]?.tests[0]?.outcome).toMatchObject({
     message: "2 + 2: expected 4, got 5",
     anomaly: { name: "Wrong sum" },
