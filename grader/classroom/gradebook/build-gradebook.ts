@@ -28,7 +28,7 @@ import {
   isSolutionReleased,
 } from "./policy.ts";
 import { findSubmitter, isSameName, listSubmitters, normalizeName, type Student } from "./roster.ts";
-import { GradebookStore } from "./store.ts";
+import { GradebookStore, hashFiles, mayGiveTimeOf } from "./store.ts";
 
 /** A mark that differs from the one that was last recorded. The last two entries of its history describe the change. */
 export interface MarkChange {
@@ -268,6 +268,7 @@ export function listWarnings(gradebook: Gradebook): string[] {
     ...new Set(rows.flatMap(({ marks }) => marks.flatMap((mark) => checkDeadlineAtIntake(store, mark)))),
     ...new Set(rows.flatMap(({ marks }) => marks.flatMap((mark) => listIncidents(store, mark)))),
     ...new Set(rows.flatMap((row) => [...listUncountedWork(folder, row)])),
+    ...new Set(rows.flatMap(({ marks }) => marks.flatMap(checkUnhashedUpload))),
     ...listChapterWarnings(gradebook),
     ...checkTimeZone(folder),
   ];
@@ -304,6 +305,28 @@ function listIncidents(store: GradebookStore, { chapter, submitter }: ChapterMar
     .listSubmissions(chapter, submitter.name)
     .flatMap((submission) => store.readResult(submission)?.incidents ?? [])
     .map((incident) => `${subject}: ${incident} Its work was repeated, so the mark isn't affected.`);
+}
+
+/** Returns a warning if a late time may belong to work that release 2.0 took as punctual, without hashing its upload. */
+function checkUnhashedUpload({
+  chapter,
+  submitter,
+  submission,
+  otherSubmissions,
+  override,
+}: ChapterMark): string[] {
+  if (!submission || submission.origin.uploadHash || override) return [];
+  const hasLateTwin = otherSubmissions.some(
+    (other) =>
+      other.daysLate > 0 &&
+      mayGiveTimeOf(other, submission) &&
+      hashFiles(other.readFiles()) === hashFiles(submission.readFiles()),
+  );
+  if (!hasLateTwin) return [];
+  return [
+    `${submitter.name}, chapter ${getColumnKey(chapter)}: a late upload has the same code as one that release 2.0 ` +
+      "took as punctual, which still counts. If there was only one upload, set the mark with an override.",
+  ];
 }
 
 /** Returns a warning if a submitter's deadline has changed in a way that the stored submissions can't account for. */

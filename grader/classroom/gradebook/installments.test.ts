@@ -66,7 +66,7 @@ function handIn(
     readClassFolder(path, projectRoot),
     [column],
     { candidates: [candidate], rejections: [], rows: [] },
-    day(days ?? 0),
+    day(days ?? 20),
   );
   const inputs = { grader: "", suite: "", seedKey: "", runs: 1 };
   const parts = (column === paxos ? ["11.1"] : ["12.1", "12.3"]).map((part, i) => {

@@ -117,11 +117,13 @@ function readWork(
     isForOtherInstallment: getInstallment(stored) !== key,
   }));
   // Work that is only known to have met a later deadline may have missed this one by any number of days.
-  // An extension can make any installment the later one.
+  // An extension can make any installment the later one. Work that was collected in time was handed in on time too.
   const getDueMs = (installment: string) => Date.parse(getDeadline(policy, submitter, installment) ?? "");
+  const isKnownPunctual = (stored: StoredSubmission) =>
+    getDueMs(getInstallment(stored)) <= getDueMs(key) || countDaysLate(stored.receivedAt, clock) === 0;
   const undated = entries.filter(
     ({ stored, isForOtherInstallment }) =>
-      isForOtherInstallment && !stored.submittedAt && !(getDueMs(getInstallment(stored)) <= getDueMs(key)),
+      isForOtherInstallment && !stored.submittedAt && !isKnownPunctual(stored),
   );
   return {
     ...{ chapter, submitter, clock, undated },

@@ -17,12 +17,12 @@
  * Each installment of a chapter has a folder of its own, such as gradebook/12a-raft/, with everything but the submissions.
  * Those are in the chapter's folder, since they count toward all of its installments.
  *
- * Every file is replaced atomically, and one that refers to others is written last. The grader can therefore be killed
- * at any moment, and a rerun repeats only the submissions that were in progress.
+ * No submission is ever deleted. Every file is replaced atomically, and one that refers to others is written last.
+ * The grader can therefore be killed at any moment, and a rerun repeats only the submissions that were in progress.
  */
 
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { PartReport } from "#engine/report/json.ts";
@@ -166,51 +166,45 @@ export class GradebookStore {
     return listFolders(join(this.#path, chapter, "submissions"));
   }
 
-  /** Returns a submitter's submissions of a chapter, whichever of its installments is named. */
+  /**
+   * Returns a submitter's submissions of a chapter, whichever of its installments is named. An upload that was collected
+   * both with and without its time is listed only with it.
+   */
   listSubmissions(chapter: string, submitter: string): StoredSubmission[] {
     const folder = this.#getSubmitterPath(getChapterSlug(chapter), submitter);
-    return listFolders(folder).flatMap((id) => {
+    const all = listFolders(folder).flatMap((id) => {
       const path = join(folder, id);
       const details = readJson<StoredSubmission>(join(path, "submission.json"));
       return details ? [{ ...details, chapter: getChapterSlug(chapter), submitter, id, path }] : [];
     });
+    return all.filter((stored) => !all.some((other) => givesTimeOf(other, stored)));
   }
 
   /** Stores a candidate, unless the same files with the same time and origin are already there. */
-  addSubmission({ chapter, submitter, files, submittedAt, origin }: Candidate, now: Date): StoredSubmission {
-    const time = submittedAt && new Date(submittedAt).toISOString();
-    const getId = (time: string | undefined) => {
-      const identity = [hashFiles(files), time, origin.platform, origin.entries, origin.commit];
-      if (time && origin.isDraft) identity.push("draft");
-      // The installment says whose attempts the work uses and, if it has no time, which deadline it has met.
-      if (origin.installment) identity.push(origin.installment);
-      const hash = hashJson(identity);
-      return `${time ? `${time.slice(0, 16).replace(":", "")}Z` : "undated"}-${hash.slice(0, 16)}`;
-    };
+  addSubmission(candidate: Candidate, now: Date): StoredSubmission {
+    const { chapter, submitter, files, submittedAt, origin } = candidate;
     const folder = this.#getSubmitterPath(chapter, submitter);
-    const path = join(folder, getId(time));
-    // Learning the time of a submission doesn't make it a new attempt.
-    const { receivedAt = now.toISOString() } =
-      readJson<StoredSubmission>(join(folder, getId(undefined), "submission.json")) ?? {};
-    const details = { submittedAt, origin, receivedAt };
-    const stored = readJson<typeof details>(join(path, "submission.json"));
+    // Release 2.0 didn't hash uploads, and passing one of its exports again mustn't duplicate the work.
+    const { uploadHash: _, ...unhashed } = origin;
+    const oldId = getSubmissionId({ ...candidate, origin: unhashed });
+    const isOld = existsSync(join(folder, oldId, "submission.json"));
+    const id = isOld ? oldId : getSubmissionId(candidate);
+    const path = join(folder, id);
+    const undated = this.listSubmissions(chapter, submitter).find((other) => givesTimeOf(candidate, other));
+    const stored = readJson<StoredSubmission>(join(path, "submission.json"));
+    // Learning the time of a submission doesn't make it a new attempt, and doesn't change its result.
+    const receivedAt = (stored ?? undated)?.receivedAt ?? now.toISOString();
+    const details = { submittedAt, origin: isOld ? unhashed : origin, receivedAt };
     if (!stored) {
       for (const [name, text] of Object.entries(files)) writeFileAtomic(join(path, "files", name), text);
-      // Work that was assumed to be on time and now has a time is the same submission, so it keeps its result.
-      for (const name of time ? ["explanations.json.gz", "result.json"] : []) {
-        const undated = join(folder, getId(undefined), name);
-        if (existsSync(undated)) writeFileAtomic(join(path, name), readFileSync(undated));
-      }
+      for (const name of ["explanations.json.gz", "result.json"])
+        if (undated && existsSync(join(undated.path, name)))
+          writeFileAtomic(join(path, name), readFileSync(join(undated.path, name)));
+    }
+    // Pushing only a file that isn't graded leaves the ID as it is.
+    if (!stored || String(stored.origin.ignored) !== String(origin.ignored))
       writeJson(join(path, "submission.json"), details);
-    } else if (String(stored.origin.ignored) !== String(origin.ignored)) {
-      // Pushing only a file that isn't graded leaves the ID as it is.
-      writeJson(join(path, "submission.json"), { ...stored, origin });
-    }
-    if (time) {
-      rmSync(join(folder, getId(undefined), "submission.json"), { force: true });
-      rmSync(join(folder, getId(undefined)), { recursive: true, force: true });
-    }
-    return { ...details, chapter, submitter, id: getId(time), path };
+    return { ...details, chapter, submitter, id, path };
   }
 
   readFiles({ path }: StoredSubmission): SubmittedFiles {
@@ -271,6 +265,38 @@ export class GradebookStore {
   #getSubmitterPath(chapter: string, submitter: string): string {
     return join(this.#path, chapter, "submissions", normalizeName(submitter));
   }
+}
+
+function getSubmissionId({ files, submittedAt, origin }: Candidate): string {
+  const time = submittedAt && new Date(submittedAt).toISOString();
+  const identity = [hashFiles(files), time, origin.platform, origin.entries, origin.commit];
+  if (time && origin.isDraft) identity.push("draft");
+  // The installment says whose attempts the work uses and, if it has no time, which deadline it has met.
+  if (origin.installment) identity.push(origin.installment);
+  if (origin.uploadHash) identity.push(origin.uploadHash);
+  return `${time ? `${time.slice(0, 16).replace(":", "")}Z` : "undated"}-${hashJson(identity).slice(0, 16)}`;
+}
+
+type SubmissionSighting = Pick<Candidate, "submittedAt" | "origin">;
+
+/** Returns whether the names and times of two submissions allow that they are one upload, with and without its time. */
+export function mayGiveTimeOf(
+  dated: SubmissionSighting,
+  undated: SubmissionSighting & Pick<StoredSubmission, "receivedAt">,
+): boolean {
+  const identify = ({ origin }: SubmissionSighting) =>
+    JSON.stringify([origin.platform, origin.entries, origin.installment]);
+  if (dated.submittedAt === undefined || undated.submittedAt !== undefined) return false;
+  // Nothing is collected before it is handed in, so a later time belongs to a second upload.
+  return (
+    Date.parse(dated.submittedAt) <= Date.parse(undated.receivedAt) && identify(dated) === identify(undated)
+  );
+}
+
+/** The whole upload has to match, because a late one usually repeats the chapters that were finished on time. */
+function givesTimeOf(dated: SubmissionSighting, undated: StoredSubmission): boolean {
+  const { uploadHash } = undated.origin;
+  return uploadHash !== undefined && uploadHash === dated.origin.uploadHash && mayGiveTimeOf(dated, undated);
 }
 
 function listFolders(path: string): string[] {

@@ -91,7 +91,7 @@ export function judgeSubmission(
 
 function describeOrigin(
   entries: readonly ClaimedEntry[],
-  { chapter, commit }: ReaderWork,
+  { chapter, commit, uploadHash }: ReaderWork,
   notes: readonly EntryNote[],
 ): CandidateOrigin {
   const { platform, isDraft } = entries[0] as ClaimedEntry;
@@ -102,6 +102,7 @@ function describeOrigin(
     platform,
     entries: entries.map(({ name }) => name),
     ...(commit && { commit }),
+    ...(uploadHash && { uploadHash }),
     ...(isDraft && { isDraft }),
     ...(ignored.length > 0 && { ignored: [...new Set(ignored)].slice(0, 40) }),
   };

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { posix } from "node:path";
 import { listLayerSlugs } from "#engine/course/layers.ts";
 import {
@@ -6,6 +7,7 @@ import {
   formatNames,
   isSourcePath,
   isToolPath,
+  maxSourceBytes,
   packAdvice,
   rankLocation,
   type SelectedWork,
@@ -30,7 +32,8 @@ const maxArchives = 40;
 export async function readUpload(
   entries: readonly UploadEntry[],
   catalog: ChapterCatalog,
-): Promise<{ works: SelectedWork[]; notes: EntryNote[] }> {
+): Promise<{ works: SelectedWork[]; notes: EntryNote[]; uploadHash: string }> {
+  const fingerprints: string[] = [];
   const notes: EntryNote[] = [];
   const trees: UploadedFile[][] = [];
   let archives = 0;
@@ -41,6 +44,7 @@ export async function readUpload(
       .filter(({ path }) => !isToolPath(path) && !path.endsWith("/"))
       .map((file) => ({ ...file, entry, label: prefix + file.path }));
     trees.push(tree);
+    if (depth === 0) for (const file of tree) fingerprints.push(await fingerprintFile(file));
     // An archive next to a chapter's folder is most likely an older version of it.
     const hasChapterFolder = tree.some(
       ({ path }) =>
@@ -58,7 +62,9 @@ export async function readUpload(
       await attempt(entry, file.label, async () => {
         if (depth === maxNesting || ++archives > maxArchives)
           throw new SubmissionError(`There are too many archives inside of archives. ${packAdvice}`);
-        await visit(entry, `${file.label}/`, await listArchive(await readArchive(file)), depth + 1);
+        const bytes = await readArchive(file);
+        if (depth === 0) fingerprints.push(hashContent(bytes));
+        await visit(entry, `${file.label}/`, await listArchive(bytes), depth + 1);
       });
     }
   };
@@ -81,7 +87,22 @@ export async function readUpload(
     const own = trees.flat().filter((file) => file.entry === entry);
     if (own.some((file) => used.has(file))) notes.push(...noteOtherChapters(entry, own, catalog));
   }
-  return { works: selection.works, notes: [...notes, ...selection.notes] };
+  const uploadHash = hashContent(JSON.stringify(fingerprints.sort()));
+  return { works: selection.works, notes: [...notes, ...selection.notes], uploadHash };
+}
+
+const hashContent = (content: Buffer | string) => createHash("sha256").update(content).digest("hex");
+
+/** Identifies a file by its name and size, and source code by its content too. */
+async function fingerprintFile(file: UploadedFile): Promise<string> {
+  const summary = `${file.label} ${file.size}`;
+  if (!file.isRegular || !isSourcePath(file.path) || file.size > maxSourceBytes) return summary;
+  try {
+    return `${summary} ${hashContent(await file.read())}`;
+  } catch {
+    // If the work needs this file, selecting it reports the error.
+    return summary;
+  }
 }
 
 async function readArchive(file: UploadedFile): Promise<Buffer> {

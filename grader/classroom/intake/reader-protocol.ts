@@ -50,13 +50,14 @@ export type ReaderRequest =
       readonly pushes: readonly { readonly commit: string; readonly timeMs: number }[];
     };
 
-/** One version of the work on a chapter. Only a checkout yields a commit and a time. */
+/** One version of the work on a chapter. Only a checkout yields a commit and a time, and only an upload a hash. */
 export interface ReaderWork {
   readonly chapter: string;
   readonly files: { readonly [name: string]: string };
   /** The indexes of the entries that the files came from. */
   readonly entries: readonly number[];
   readonly problem?: string;
+  readonly uploadHash?: string;
   readonly commit?: string;
   readonly timeMs?: number;
 }

@@ -47,7 +47,12 @@ const isResult = ajv.compile<ReaderResult>(
     works: listOf(
       objectOf(
         { chapter: text, files, entries: { ...listOf(index), minItems: 1 } },
-        { problem: text, commit: { ...text, pattern: "^[0-9a-f]{40,64}$" }, timeMs: { type: "number" } },
+        {
+          problem: text,
+          uploadHash: { ...text, pattern: "^[0-9a-f]{64}$" },
+          commit: { ...text, pattern: "^[0-9a-f]{40,64}$" },
+          timeMs: { type: "number" },
+        },
       ),
     ),
     notes: listOf(

@@ -53,6 +53,8 @@ export interface CandidateOrigin {
   /** The exact names of the export's top-level entries. They are untrusted, and feedback archives need them. */
   readonly entries: readonly string[];
   readonly commit?: string;
+  /** A hash of the whole upload, including its other chapters. Checkouts and the records of release 2.0 have none. */
+  readonly uploadHash?: string;
   /** The key of the installment that the work was collected for, such as "12a". The gradebook adds it. */
   readonly installment?: string;
   /** This is set if the platform says that the student saved the work, but never submitted it. */

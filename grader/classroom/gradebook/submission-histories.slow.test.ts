@@ -1,0 +1,232 @@
+/* Plays generated terms against the real store, batch and policy. Only unpacking an upload and running its tests are left out. */
+
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import fc from "fast-check";
+import { afterAll, expect, test } from "vitest";
+import { listFiles } from "#engine/course/list-files.ts";
+import { gradeClass } from "../grading/batch.ts";
+import type { JobRunner } from "../grading/job.ts";
+import { TestClass } from "../grading/test-class.ts";
+import { samplePart } from "../reports/sample-gradebook.ts";
+import { storeIntake, updateGradebook } from "./build-gradebook.ts";
+import type { GradingPolicy } from "./policy.ts";
+import { hashJson, storeFolder } from "./store.ts";
+
+const day = (number: number) => new Date(Date.parse("2027-02-14T12:00:00Z") + number * 86_400_000);
+const at = (number: number) => day(number).toISOString().replace(".000", "");
+
+/** The first week has a chapter and an installment, and the second has the other installment. */
+const columns = [
+  { key: "91", part: "91.1", week: 0, dueDay: 0 },
+  { key: "92a", part: "92.1", week: 0, dueDay: 0 },
+  { key: "92b", part: "92.2", week: 1, dueDay: 4 },
+] as const;
+type Column = (typeof columns)[number];
+const chapters = Object.fromEntries(
+  columns.map(({ key, part, dueDay }) => [key, { due: at(dueDay), parts: [part], points: 10 }]),
+);
+const course = new TestClass({ chapters }, "login,name\nada,Ada");
+afterAll(() => course.close());
+
+/** Few scores are possible, so that uploads often have a chapter in common. */
+const score = fc.constantFrom(4, 10);
+const events = fc.array(
+  fc.oneof(
+    {
+      weight: 3,
+      arbitrary: fc.record({
+        type: fc.constant("upload" as const),
+        week: fc.nat(1),
+        scores: fc.record({ "91.1": score, "92.1": score, "92.2": score }),
+        // The instructor collects it this many days later, and passes either --times or --on-time.
+        delayDays: fc.nat(2),
+        hasTime: fc.boolean(),
+      }),
+    },
+    fc.record({ type: fc.constant("correct time" as const), index: fc.nat(5), daysEarlier: fc.nat(3) }),
+    fc.record({ type: fc.constant("repeat" as const), index: fc.nat(5) }),
+    fc.record({
+      type: fc.constant("extend" as const),
+      column: fc.constantFrom(...columns),
+      days: fc.constantFrom(1, 5),
+    }),
+    fc.record({ type: fc.constant("regrade" as const), fails: fc.boolean() }),
+    {
+      weight: 2,
+      arbitrary: fc.record({ type: fc.constant("wait" as const), days: fc.integer({ min: 1, max: 3 }) }),
+    },
+  ),
+  { minLength: 2, maxLength: 12, size: "max" },
+);
+type TermEvent = typeof events extends fc.Arbitrary<(infer Event)[]> ? Event : never;
+
+/** What the instructor told one command about an upload. */
+interface Collection {
+  readonly week: number;
+  readonly scores: { readonly [part in Column["part"]]: number };
+  readonly collectedDay: number;
+  readonly statedDay: number | undefined;
+}
+
+const isSameUpload = (a: Collection, b: Collection) =>
+  a.week === b.week && hashJson(a.scores) === hashJson(b.scores);
+
+class Term {
+  readonly collections: Collection[] = [];
+  readonly #extraDays = new Map<string, number>();
+  readonly #policy: GradingPolicy;
+  #today = 0;
+  #commands = 0;
+  /** A regrade changes the number of runs, and an even number reverses which code is better. */
+  #runs = 1;
+
+  constructor(graceDays: number, maxAttempts: number | undefined) {
+    const late = { percentPerDay: 10, maxDays: 5, graceDays };
+    this.#policy = { chapters, late, ...(maxAttempts && { maxAttempts }) };
+    rmSync(join(course.path, "class", storeFolder), { recursive: true, force: true });
+    storeIntake(
+      this.#readFolder(),
+      columns.map(({ key }) => `${key}-counter`),
+      { candidates: [], rejections: [], rows: [] },
+    );
+  }
+
+  #readFolder(runs = this.#runs) {
+    const extensions = [...this.#extraDays].map(([chapter, days]) => ({ for: "ada", chapter, days }));
+    course.write("class/class.json", JSON.stringify({ ...this.#policy, extensions, runs }));
+    return course.folder;
+  }
+
+  #getPoints = (score: number) => (this.#runs % 2 === 1 ? score : 14 - score);
+  #getDueDay = ({ key, dueDay }: Column) => dueDay + (this.#extraDays.get(key) ?? 0);
+
+  #collect(collection: Collection): void {
+    const { week, scores, statedDay } = collection;
+    this.collections.push({ ...collection, collectedDay: this.#today });
+    const keys = columns.filter((column) => column.week === week).map(({ key }) => key);
+    const candidates = keys.map((key) => ({
+      submitter: "ada",
+      chapter: `${key.slice(0, 2)}-counter`,
+      files: {
+        "add.ts": JSON.stringify(Object.entries(scores).filter(([part]) => part.startsWith(key.slice(0, 2)))),
+      },
+      submittedAt: statedDay === undefined ? undefined : at(statedDay),
+      origin: { platform: "folder" as const, entries: ["ada.zip"], uploadHash: hashJson(scores) },
+    }));
+    const now = new Date(day(this.#today).getTime() + ++this.#commands);
+    storeIntake(
+      this.#readFolder(),
+      keys.map((key) => `${key}-counter`),
+      { candidates, rejections: [], rows: [] },
+      now,
+    );
+  }
+
+  async play(event: TermEvent) {
+    const earlier = "index" in event ? this.collections[event.index % this.collections.length] : undefined;
+    const fails = event.type === "regrade" && event.fails;
+    if (event.type === "upload") {
+      const statedDay = event.hasTime ? this.#today - event.delayDays : undefined;
+      this.#collect({ ...event, statedDay, collectedDay: this.#today });
+    } else if (event.type === "correct time" && earlier)
+      this.#collect({ ...earlier, statedDay: earlier.collectedDay - event.daysEarlier });
+    else if (event.type === "repeat" && earlier) this.#collect(earlier);
+    else if (event.type === "extend")
+      this.#extraDays.set(event.column.key, (this.#extraDays.get(event.column.key) ?? 0) + event.days);
+    else if (event.type === "wait") this.#today += event.days;
+    else if (event.type === "regrade" && !fails) this.#runs++;
+    const run: JobRunner = async (job, save) => {
+      const scores = new Map<string, number>(JSON.parse(job.files["add.ts"] ?? ""));
+      const parts = job.parts.map(({ part }) => {
+        const report = { ...samplePart(part, [""]), points: this.#getPoints(scores.get(part) ?? 4) };
+        return { usedExports: null, codeHash: hashJson(job.files), report };
+      });
+      save(fails ? { problem: "The suite is broken." } : { parts, explanations: {} });
+    };
+    const folder = this.#readFolder(fails ? 100 : this.#runs);
+    await gradeClass(folder, {
+      chapters: folder.chapters,
+      jobs: 1,
+      run,
+      isRegrade: event.type === "regrade",
+    });
+    const { gradebook, changes } = await updateGradebook(folder, day(100));
+    return { points: gradebook.rows[0]!.marks.map(({ points }) => points ?? 0), changes };
+  }
+
+  /** Returns whether the instructor has stated a time at which an upload that was collected without one can have arrived. */
+  isDated(undated: Collection): boolean {
+    const same = this.collections.filter((other) => isSameUpload(other, undated));
+    const { collectedDay } = same.find(({ statedDay }) => statedDay === undefined) ?? undated;
+    return same.some(({ statedDay = Infinity }) => statedDay <= collectedDay);
+  }
+
+  #countDaysLate(collection: Collection, column: Column): number {
+    const { week, statedDay, collectedDay } = collection;
+    const dueDay = this.#getDueDay(column);
+    const own = columns.find((other) => other.week === week && other.key.startsWith(column.key.slice(0, 2)));
+    if (!own) return Infinity;
+    if (statedDay !== undefined) return Math.max(0, statedDay - dueDay);
+    return !this.isDated(collection) && Math.min(collectedDay, this.#getDueDay(own)) <= dueDay ? 0 : Infinity;
+  }
+
+  /** Computes the marks as the guides describe them, given the free late days that each week gets. */
+  computeMarks(freeDays: readonly number[]): number[] {
+    return columns.map((column) => {
+      const earned = this.collections.map((collection) => {
+        const days = this.#countDaysLate(collection, column);
+        const tenths = days > 5 ? 0 : 10 - Math.max(0, days - (freeDays[column.week] ?? 0));
+        return (this.#getPoints(collection.scores[column.part]) * tenths) / 10;
+      });
+      return Math.max(0, ...earned);
+    });
+  }
+}
+
+const total = (marks: readonly number[]) =>
+  marks.reduce((sum, points) => sum + Math.round(points * 100), 0) / 100;
+const listRecords = () => listFiles(course.path, "class").filter((path) => path.includes("/submissions/"));
+
+async function checkHistory(history: TermEvent[], graceDays: number, maxAttempts: number | undefined) {
+  const term = new Term(graceDays, maxAttempts);
+  let { points: before } = await term.play({ type: "wait", days: 0 });
+  for (const event of history) {
+    const records = listRecords();
+    const undated = term.collections.filter((one) => one.statedDay === undefined && !term.isDated(one));
+    const { points, changes } = await term.play(event);
+    const isRegraded = event.type === "regrade" && !event.fails;
+    const isRedated = undated.some((one) => term.isDated(one));
+    // An extension of one installment can leave it unknown whether its undated work met the other's deadline.
+    const isInDoubt = event.type === "extend" && event.column.key !== "91" && undated.length > 0;
+    if (!isRegraded && !isRedated && !isInDoubt)
+      expect(total(points), "resubmissions and extensions lower no total").toBeGreaterThanOrEqual(
+        total(before),
+      );
+    if (["repeat", "wait", "regrade"].includes(event.type) && !isRegraded)
+      expect(points, "a repeated command or a failed regrade changes no mark").toEqual(before);
+    if (maxAttempts === undefined) {
+      const options = Array.from({ length: graceDays + 1 }, (_, days) =>
+        term.computeMarks([days, graceDays - days]),
+      );
+      expect(options, "the best submission after its penalty counts").toContainEqual(points);
+      expect(total(points), "free days go where they earn most").toBe(Math.max(...options.map(total)));
+    }
+    expect(listRecords(), "every submission is kept").toEqual(expect.arrayContaining(records));
+    for (const { key } of columns.filter((_, i) => points[i] !== before[i])) {
+      const { mark } = changes.find(({ mark }) => mark.chapter === `${key}-counter`) ?? {};
+      const reasons = mark?.history.at(-1)?.reasons ?? [];
+      expect(reasons, "each change is listed with its reason").not.toEqual([]);
+      expect(reasons).not.toContain("submission removed");
+      if (event.type === "extend") expect(reasons).not.toContain("new submission");
+    }
+    before = points;
+  }
+}
+
+test("the guides' rules hold after any history of uploads, corrected times, extensions and regrades", async () => {
+  const maxAttempts = fc.constantFrom(undefined, undefined, 2);
+  await fc.assert(fc.asyncProperty(events, fc.constantFrom(0, 2), maxAttempts, checkHistory), {
+    numRuns: 100,
+  });
+});
