@@ -1,5 +1,5 @@
 /*
- * Hashes the course's side of a result, so that a stored report is reused exactly as long as a fresh one would equal it.
+ * Hashes the course's side of a result, so that a stored report is reused only as long as a fresh one would equal it.
  * No hash depends on where the project is checked out, or on the line endings of the checkout.
  */
 
@@ -19,56 +19,51 @@ import {
 } from "#engine/course/chapters.ts";
 import { importsFile, listLayerSlugs, listLayers } from "#engine/course/layers.ts";
 import { exercisePath, folders, projectRoot, suiteFolders, suitePath } from "#engine/course/paths.ts";
+import type { PartRubric, Rubric } from "#engine/course/rubric.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { hashJson } from "../gradebook/store.ts";
 
-/** The packages whose versions affect how a submission is compiled or judged. */
-const gradingPackages = [
-  "@swc/wasm-typescript",
-  "@vitest/expect",
-  "@vitest/runner",
-  "magic-string",
-  "rolldown",
+/** The fields of a rubric and its parts that only readers see. Every other field is hashed, including any new one. */
+const editorialFields: readonly string[] = [
+  ...(["summary", "section", "invitation", "coverPuzzle", "requiredTerms"] satisfies (keyof Rubric)[]),
+  ...(["effort", "stepHints", "failureHints"] satisfies (keyof PartRubric)[]),
 ];
+
+const listGradedFields = (rubric: object) =>
+  Object.entries(rubric).filter(([field]) => !editorialFields.includes(field));
 
 /** The folders of a chapter that no grading job reads, or that `hashGrader` covers. */
 const ungradedFolders = new RegExp(
   `^(${["wrong", "right", "steps", ...Object.values(suiteFolders)].join("|")})$`,
 );
 
-/** Hashes `lib/` and the code that compiles, runs and scores a submission. Reports and commands aren't part of it. */
-export function hashGrader(): string {
-  const { dependencies } = JSON.parse(readTextFile(join(projectRoot, "package.json")));
+/**
+ * Hashes the code that compiles, runs and scores a submission. It takes whole folders, so that no file can be forgotten:
+ * the rules for imports let the engine use only `lib/`, `support/` and npm packages.
+ */
+export function hashGrader(root = projectRoot): string {
+  const lock: { packages: { [path: string]: { version?: string; dev?: true } } } = JSON.parse(
+    readTextFile(join(root, "package-lock.json")),
+  );
+  const versions = Object.entries(lock.packages).flatMap(([path, { version, dev }]) =>
+    path === "" || dev ? [] : `${path} ${version}`,
+  );
   const paths = [
     ...[
       folders.lib,
-      ...listSubstituteFolders(projectRoot),
-      "grader/engine/compiler",
-      "grader/engine/testkit/context",
-      "grader/engine/runner",
-      "grader/engine/session",
-    ].flatMap((folder) => listSources(join(projectRoot, folder))),
-    ...[
-      "grader/engine/build/bundle-cache.mjs",
-      "grader/engine/build/chapter-files.mjs",
-      "grader/engine/build/import-paths.mjs",
-      "grader/engine/report/json.ts",
-      "grader/engine/course/layers.ts",
-      "grader/engine/course/rubric.ts",
-      "grader/engine/course/rules.ts",
-      "grader/engine/course/test-declarations.ts",
-      "grader/engine/testkit/assert.ts",
-      "grader/engine/testkit/vitest-api.ts",
-    ].map((file) => join(projectRoot, file)),
+      "grader/support",
+      "grader/engine",
+      "grader/classroom/grading",
+      ...listSubstituteFolders(root),
+    ].flatMap((folder) => listSources(join(root, folder))),
     ...findChapterFiles(importsFile).values(),
-    join(import.meta.dirname, "job-main.ts"),
   ];
-  return hashJson([hashSources(projectRoot, paths), gradingPackages.map((name) => dependencies[name])]);
+  return hashJson([hashSources(root, paths), versions.sort()]);
 }
 
 /**
  * Returns a hash for each part of a chapter, in rubric order. It covers the part's test file with everything that it
- * imports, the protocols, and the fields of the rubric that reach the report. Hints aren't among them. It also covers
+ * imports, the protocols, and the rubric without its other parts and its editorial fields. It also covers
  * the suites of the chapter's layers, which decide whether one is replaced or blamed.
  */
 export async function hashSuites(root: string, chapter: string): Promise<Map<string, string>> {
@@ -82,16 +77,13 @@ export async function hashSuites(root: string, chapter: string): Promise<Map<str
     layerHashes.push(...[...parts, ...Object.keys(optionalParts)].map((part) => ofLayer.get(part)));
   }
   const hashes = new Map<string, string>();
-  for (const { part, title, points, stretch, order, todos = [] } of (await loadRubricWithTodos(root, chapter))
-    .parts) {
+  const { parts, ...rubric } = await loadRubricWithTodos(root, chapter);
+  for (const part of parts) {
     // Sealed suites are a single file.
-    const entry = findTestFile(root, chapter, part) ?? (await getSuitesScript(root, chapter));
+    const entry = findTestFile(root, chapter, part.part) ?? (await getSuitesScript(root, chapter));
     const paths = followImports(root, [entry, ...protocols]);
-    const stubs = todos.map((call) => [call.file, call.function, call.fingerprint]);
-    hashes.set(
-      part,
-      hashJson([hashSources(root, paths), title, points, stretch, order, stubs, ...layerHashes]),
-    );
+    const fields = [rubric, part].map(listGradedFields);
+    hashes.set(part.part, hashJson([hashSources(root, paths), fields, ...layerHashes]));
   }
   return hashes;
 }
@@ -138,7 +130,7 @@ function listFileImports(path: string): string[] {
 function listSources(
   folder: string,
   skipped = /^(fixture|exploits|node_modules)$|\.test\.ts$/,
-  wanted = /\.(ts|mjs|cjs)$/,
+  wanted = /\.(tsx?|[cm]?js)$/,
 ): string[] {
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     const path = join(folder, entry.name);
