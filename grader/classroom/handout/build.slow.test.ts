@@ -121,6 +121,15 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
     expect([...extensions].sort()).toEqual({ open: ["md", "ts"], sealed: ["sealed"], none: [] }[suites]);
   });
 
+  test("contains the substitutes only in sealed form", () => {
+    const readable = paths()
+      .filter((path) => path.includes("/substitute/"))
+      .map((path) => tree().get(path))
+      .join();
+    expect(readable).toContain("export const createRing");
+    expect(readable).not.toMatch(/preferenceList|class ViewstampedLog/);
+  });
+
   test("contains no secret lines", () => {
     const secrets = secretsByMode.get(suites) as SecretLines;
     expect(secrets.origins.size).toBeGreaterThan(500);

@@ -4,6 +4,7 @@ import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { readPristineStubs } from "../course/chapters.ts";
 import { folders, projectRoot, suitePath } from "../course/paths.ts";
+import { sealedSourcesFile, unseal } from "../course/sealed-suites.ts";
 import { addLayers, type LayerReader, listLackingLayers, replaceLayers } from "./add-layers.ts";
 import { compileFiles } from "./compile-files.ts";
 import { findFile, getLayerOverlay, listOverlayFiles, type Overlay } from "./overlay.ts";
@@ -64,8 +65,20 @@ export function readSubmissionSource(
     libraries: readdirSync(libFolder).filter((name) => existsSync(join(libFolder, name, "index.ts"))),
   };
   const readLayer: LayerReader = (layer, isSubstitute) =>
-    readFiles(getLayerOverlay(overlay, layer, isSubstitute));
+    (isSubstitute ? readSubstitute : readFiles)(getLayerOverlay(overlay, layer, isSubstitute));
   return replaceLayers(addLayers(source, readLayer), replacedLayers);
+}
+
+/** Reads the source files of a substitute, which are sealed in a handout. */
+function readSubstitute(overlay: Overlay): SourceFile[] {
+  const sealed = findFile(overlay, sealedSourcesFile);
+  if (sealed === undefined) return readFiles(overlay);
+  const texts: { [file: string]: string } = JSON.parse(unseal(sealed));
+  return Object.entries(texts).map(([file, text]) => ({
+    file,
+    path: displayPath(join(sealed, "..", file)),
+    text,
+  }));
 }
 
 /** A learner's index.ts may be older than one of the chapter's parts, whose exports must still lead to its stub. */

@@ -4,6 +4,9 @@ import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 /** The extension of sealed files. In a handout, `suites.sealed` replaces the source code of a chapter's suites. */
 export const sealedExtension = ".sealed";
 
+/** The file in a handout's `substitute/` folder that holds its source files, as JSON that maps names to text. */
+export const sealedSourcesFile = `sources${sealedExtension}`;
+
 const lineLength = 120;
 /** Maximum quality would save a few kilobytes but add seconds to every handout build. */
 const params = { [constants.BROTLI_PARAM_QUALITY]: 6 };
