@@ -120,7 +120,7 @@ async function printOutdatedResults(folder: ClassFolder): Promise<void> {
   const regrade = formatCommand("class grade", [`--class=${displayPath(folder.path) || "."}`, "--regrade"]);
   printSection("Stored results were kept, and not regraded:", [
     ...outdated,
-    "New submissions get the current grader and runs, so equal code may have different marks until you regrade.",
+    "Whatever is graded now gets the current grader and runs, so equal code may have different marks until you regrade.",
     "A regrade can raise or lower marks. Add --dry-run to preview it, or --chapters to limit it:",
     `  ${regrade}`,
   ]);

@@ -19,6 +19,7 @@ import { computeCourseTotal } from "./course-total.ts";
 import type { ChapterMark, Gradebook, GradebookChapter, GradebookRow } from "./gradebook.ts";
 import { type HistoryEntry, reviseEntry } from "./history.ts";
 import { computeMarks, roundPoints } from "./marks.ts";
+import { assertRegradeFinished } from "./points-rule.ts";
 import {
   getClosingTimeMs,
   getDeadline,
@@ -88,6 +89,7 @@ export async function updateGradebook(
 }
 
 async function buildGradebook(folder: ClassFolder, now: Date) {
+  assertRegradeFinished(folder);
   const { roster } = folder;
   const store = new GradebookStore(folder.path);
   const columns = listChapterColumns(folder.policy, folder.chapters);

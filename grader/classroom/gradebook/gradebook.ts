@@ -184,6 +184,8 @@ export interface MarkedSubmission {
   readonly points: number;
   /** The grader's report. Its points are on the rubric's scale, as under `npm run grade`. */
   readonly report: ChapterReport;
+  /** Whether the points come from the rule of release 2.0, so that the current rule can't explain them. */
+  readonly hasOldPoints?: boolean;
   /** The reports on the parts of the chapter's earlier installments, which don't count toward these points. */
   readonly earlierReports?: readonly PartReport[];
   /** The reports on the parts that also ran with the practice seeds. They never affect the points. */

@@ -129,7 +129,8 @@ function describeDeadlineChange(before: MarkBasis, after: MarkBasis): string | u
 /** Names what changed for each part whose score changed. */
 function* compareResults(before: SubmissionBasis, after: SubmissionBasis): Generator<string> {
   if (Object.keys(before.parts).length === 0) return yield "grading succeeded this time";
-  if (Object.keys(after.parts).length === 0) return yield "stored result is gone, and grading failed";
+  if (Object.keys(after.parts).length === 0)
+    return yield "earlier result is gone or no longer counts, and grading failed";
   for (const part of Object.keys({ ...before.parts, ...after.parts })) {
     const old = before.parts[part];
     const current = after.parts[part];
@@ -138,6 +139,10 @@ function* compareResults(before: SubmissionBasis, after: SubmissionBasis): Gener
     if (old && current && [old.score, current.score].includes("stretch")) continue;
     if (!old || !current) {
       yield `part ${part} was ${old ? "removed" : "added"}`;
+      continue;
+    }
+    if (old.pointsRule !== current.pointsRule) {
+      yield "regraded with the new rule for points";
       continue;
     }
     const causes = [

@@ -6,6 +6,7 @@ import { getColumnKey, isInstallment } from "./columns.ts";
 import type { ChapterMark, CourseItem, GradebookChapter, MarkedSubmission, MarkStatus } from "./gradebook.ts";
 import type { MarkBasis, SubmissionBasis } from "./history.ts";
 import { allocateLateDays } from "./late-days.ts";
+import { hasNewPoints, hasOldPoints } from "./points-rule.ts";
 import {
   findExtension,
   findOverrides,
@@ -52,11 +53,13 @@ export function computeMarks(
   const getDueMs = ({ due }: GradebookChapter) => (due === undefined ? 0 : Date.parse(due));
   const all = chapters
     .toSorted((a, b) => getDueMs(a) - getDueMs(b))
-    .flatMap((chapter) =>
-      listSubmitters(roster, chapter.slug).map((submitter) =>
-        readWork(store, policy, chapter, submitter, now),
-      ),
-    );
+    .flatMap((chapter) => {
+      const submitters = listSubmitters(roster, chapter.slug);
+      const isOnNewRule = submitters.some(({ name }) =>
+        store.listSubmissions(chapter.slug, name).some((stored) => hasNewPoints(store.readResult(stored))),
+      );
+      return submitters.map((submitter) => readWork(store, policy, chapter, submitter, { now, isOnNewRule }));
+    });
   const weigh = ({ mark }: ComputedMark) =>
     weighPoints({ ...mark, weight: policy.chapters[getColumnKey(mark.chapter)]?.weight });
   const deadlinesMs = [...new Set(all.map(({ chapter }) => getDueMs(chapter)))];
@@ -89,7 +92,7 @@ function readWork(
   policy: GradingPolicy,
   chapter: GradebookChapter,
   submitter: Submitter,
-  now: Date,
+  { now, isOnNewRule }: { now: Date; isOnNewRule: boolean },
 ) {
   const clock = { timeZone: policy.timeZone, due: getDeadline(policy, submitter, chapter.slug) };
   const all = store.listSubmissions(chapter.slug, submitter.name);
@@ -112,7 +115,7 @@ function readWork(
     .filter((stored, index, sorted) => !sorted.slice(0, index).some((other) => isSameCommit(stored, other)));
   const entries = distinct.map((stored) => ({
     stored,
-    result: store.readResult(stored),
+    result: isOnNewRule ? dropOldPoints(store.readResult(stored)) : store.readResult(stored),
     daysLate: countDaysLate(stored.submittedAt, clock),
     isForOtherInstallment: getInstallment(stored) !== key,
   }));
@@ -136,6 +139,13 @@ function readWork(
     ).length,
     isOverdue: countDaysLate(now.toISOString(), clock) > 0,
   };
+}
+
+/** A failed regrade usually keeps the earlier points, but not if the rest of the class now has another rule. */
+function dropOldPoints(result: StoredResult | undefined): StoredResult | undefined {
+  if (!result || !hasOldPoints(result)) return result;
+  const advice = "Its points from release 2.0 no longer count. To try again, use --regrade.";
+  return { ...result, parts: [], problem: `${result.problem ?? ""} ${advice}`.trim() };
 }
 
 const isSameCommit = (a: StoredSubmission, b: StoredSubmission) =>
@@ -311,6 +321,7 @@ function markSubmission(
     rawPoints: roundPoints(rawPoints),
     points: roundPoints((rawPoints * (100 - penaltyPercent)) / 100),
     report,
+    hasOldPoints: hasOldPoints(result),
     earlierReports: reports.filter(({ part }) => chapter.earlierParts?.includes(part)),
     practiceReports: result?.parts.flatMap(({ practice }) => practice ?? []) ?? [],
     readFiles: () => store.readFiles(stored),

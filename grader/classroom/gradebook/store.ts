@@ -63,6 +63,8 @@ export interface PartInputs {
   readonly suite: string;
   readonly seedKey: string;
   readonly runs: number;
+  /** The version of the rule for points (see points-rule.ts). Release 2.0 didn't record it. */
+  readonly pointsRule?: number;
 }
 
 /** The report on one part, with everything that decides whether it can be reused. */

@@ -3,6 +3,8 @@ import { UsageError } from "#support/usage-error.ts";
 import { type ClassFolder, readClassFolder } from "../gradebook/class-folder.ts";
 import { getChapterSlug, listChapterColumns } from "../gradebook/columns.ts";
 import { mergeFacts } from "../gradebook/platform-facts.ts";
+import { assertNoOldMarks, hasNewPoints } from "../gradebook/points-rule.ts";
+import { listSubmitters } from "../gradebook/roster.ts";
 import { GradebookStore } from "../gradebook/store.ts";
 import { isUpToDate, listTargets } from "./batch.ts";
 
@@ -23,6 +25,11 @@ export async function mergeShards(folder: ClassFolder, shardFolders: readonly st
       `${displayPath(path)} has no results for this class. Pass the class folders of the machines that ran --shard.`,
     );
   });
+  const stores = shards.map(({ shard }) => shard);
+  assertNoOldMarks(
+    folder,
+    folder.chapters.filter((chapter) => addsWorkWithoutRegrade(folder, stores, chapter)),
+  );
   const store = new GradebookStore(folder.path);
   for (const { shard, chapters } of shards)
     for (const chapter of chapters) {
@@ -58,4 +65,23 @@ export async function mergeShards(folder: ClassFolder, shardFolders: readonly st
     counts.push(count);
   }
   return counts;
+}
+
+/** Returns whether shards bring new work or first results for a chapter, but have regraded none of the work that has points. */
+function addsWorkWithoutRegrade(
+  { path, roster }: ClassFolder,
+  shards: readonly GradebookStore[],
+  chapter: string,
+): boolean {
+  const store = new GradebookStore(path);
+  let addsWork = false;
+  for (const { name } of listSubmitters(roster, chapter))
+    for (const shard of shards)
+      for (const theirs of shard.listSubmissions(chapter, name)) {
+        const ours = store.listSubmissions(chapter, name).find(({ id }) => id === theirs.id);
+        const isOnNewRule = hasNewPoints(shard.readResult(theirs));
+        if (isOnNewRule && ours && store.readResult(ours)?.parts.length) return false;
+        addsWork ||= isOnNewRule || !ours;
+      }
+  return addsWork;
 }

@@ -19,6 +19,7 @@ import {
   selectColumns,
 } from "#classroom/gradebook/columns.ts";
 import { listMismatches } from "#classroom/gradebook/compare-platform.ts";
+import { assertNoOldMarks, assertRegradeFinished, readRuleState } from "#classroom/gradebook/points-rule.ts";
 import { getDeadline, getSubmitterClosingTimeMs } from "#classroom/gradebook/policy.ts";
 import {
   answersTo,
@@ -107,6 +108,7 @@ export async function command(args: string[]): Promise<number> {
   assertSameTerm(folder);
   if (!values["dry-run"]) await lockClassFolder(folder.path);
   if (!values.reassign) assertTeamsUnchanged(folder);
+  assertOneRule(folder, chapters, exports, values);
   if (exports.length > 0) await collectSubmissions(folder, exports, chapters, values);
   let failures = 0;
   const printProgress = createProgressPrinter();
@@ -144,6 +146,23 @@ function assertCanPreview(exports: readonly string[], values: Flags): void {
     throw new UsageError(
       "With an export, --dry-run prints only the intake table. To preview a regrade, leave the export out.",
     );
+}
+
+/** Stops before anything is stored, if the command would leave a chapter with results from both rules for points. */
+function assertOneRule(
+  folder: ClassFolder,
+  columns: readonly string[],
+  exports: readonly string[],
+  values: Flags,
+): void {
+  const slugs = [...new Set(columns.map(getChapterSlug))];
+  // A shard publishes no marks, and the other shards regrade the rest of the class.
+  const isNamed = chooseSubmitters(folder, columns, { ...values, shard: "1/1" });
+  const keepsOldResults = (slug: string) =>
+    !values.regrade || !slugs.includes(slug) || !readRuleState(folder, slug).oldSubmitters.every(isNamed);
+  if (values.shard === undefined) assertRegradeFinished(folder, folder.chapters.filter(keepsOldResults));
+  if (exports.length > 0 || values.regrade || values.fresh)
+    assertNoOldMarks(folder, slugs.filter(keepsOldResults));
 }
 
 /** Returns the columns to collect or regrade. */
