@@ -14,6 +14,8 @@ export interface MarkBasis {
   /** The ID of the submission that counts. */
   readonly counted: string | undefined;
   readonly submissions: { readonly [id: string]: SubmissionBasis | undefined };
+  /** The IDs of the submissions for other installments that don't count here, because they may have been late. */
+  readonly undated?: readonly string[];
   readonly due: string | undefined;
   readonly isExtended: boolean;
   readonly maxPoints: number;
@@ -85,10 +87,8 @@ function* listReasons(
   if (before.hasIgnoredDraft && !after.hasIgnoredDraft) return yield "drafts now count";
   if (before.maxAttempts !== after.maxAttempts && before.counted !== after.counted)
     return yield "the limit on attempts changed";
-  if (after.counted !== undefined && !before.submissions[after.counted]) {
-    const isDatedNow = before.counted?.startsWith("undated") && !after.submissions[before.counted];
-    yield isDatedNow ? "time of submission is now known" : "new submission";
-  } else if (before.counted !== undefined && !after.submissions[before.counted]) yield "submission removed";
+  const replacement = describeReplacement(before, after);
+  if (replacement) yield replacement;
   else if (statuses[0] !== statuses[1] && after.counted === undefined) {
     if (statuses[1] === "ungraded") yield "new submission couldn't be graded";
     else if (statuses[0] === "ungraded") yield "submission removed";
@@ -107,6 +107,20 @@ function* listReasons(
     yield describeDeadlineChange(before, after) ??
       (isDueToDays ? `free late days now cover ${graceDays}` : "late policy changed");
   }
+}
+
+/** Says why the submission that counted is no longer considered, or why the one that counts now wasn't before. */
+function describeReplacement(before: MarkBasis, after: MarkBasis): string | undefined {
+  if (after.undated?.includes(before.counted ?? ""))
+    return "the deadlines changed, so undated work for another installment needs a time";
+  if (before.undated?.includes(after.counted ?? ""))
+    return describeDeadlineChange(before, after) ?? "another installment's deadline changed";
+  const isGone = before.counted !== undefined && !after.submissions[before.counted];
+  const added = Object.keys(after.submissions).filter((id) => !before.submissions[id]);
+  if (isGone && before.counted?.startsWith("undated") && added.length > 0)
+    return "time of submission is now known";
+  if (added.includes(after.counted ?? "")) return "new submission";
+  return isGone ? "submission removed" : undefined;
 }
 
 function compareAdjustments(

@@ -64,6 +64,7 @@ function submit(
     platform = "folder" as SubmissionPlatform,
     stretchPoints = 0,
     isDraft = false,
+    uploadHash = "a hash",
     tests = [] as readonly TestReport[],
   } = {},
 ) {
@@ -74,13 +75,13 @@ function submit(
     chapter,
     submittedAt,
     files: {},
-    origin: { platform, entries: ["a"], ...(isDraft && { isDraft }) },
+    origin: { platform, entries: ["a"], ...(uploadHash && { uploadHash }), ...(isDraft && { isDraft }) },
   };
   storeIntake(
     folder,
     [chapter],
     { candidates: [candidate], rejections: [], rows: [] },
-    new Date(afterDue(days ?? 0)),
+    new Date(afterDue(days ?? 1)),
   );
   const report = {
     part: "01.1",
@@ -454,4 +455,20 @@ test("a submission that is collected again has the latest list of ignored files"
     );
     expect(store.listSubmissions(first, "ada")).toMatchObject([{ origin }]);
   }
+});
+
+test("undated work from release 2.0 is neither duplicated nor redated, and the doubt is reported", async () => {
+  submit(9, undefined, { uploadHash: "" });
+  setPolicy({ chapters: { "01": { due: afterDue(-2), points: 20 } } });
+  const store = new GradebookStore(folder.path);
+  const old = store.listSubmissions(first, "ada")[0]!;
+  const again = { ...old, files: {}, origin: { ...old.origin, uploadHash: "a hash" } };
+  expect(store.addSubmission(again, new Date()).id).toBe(old.id);
+  store.writeResult(
+    store.addSubmission({ ...again, submittedAt: afterDue(-1) }, new Date()),
+    store.readResult(old)!,
+  );
+  const { gradebook, points } = await update();
+  expect(points).toEqual([18]);
+  expect(listWarnings(gradebook)).toContainEqual(expect.stringContaining("If there was only one upload"));
 });

@@ -19,7 +19,13 @@ import {
   type MarkAdjustment,
 } from "./policy.ts";
 import { listSubmitters, type Roster, type Student, type Submitter } from "./roster.ts";
-import { type GradebookStore, hashFiles, type StoredResult, type StoredSubmission } from "./store.ts";
+import {
+  type GradebookStore,
+  hashFiles,
+  mayGiveTimeOf,
+  type StoredResult,
+  type StoredSubmission,
+} from "./store.ts";
 
 /** One student's mark, with what its history needs. */
 export interface ComputedMark {
@@ -216,14 +222,18 @@ function computeMark(
       points: isExcused ? undefined : points,
       hasBetterUndatedWork: undated.some(
         (entry) =>
+          // Release 2.0's undated work stays in the list even after its time has been given.
+          (entry.stored.origin.uploadHash ||
+            !work.some(({ stored }) => mayGiveTimeOf(stored, entry.stored))) &&
           markSubmission(store, { ...entry, graceDays: 0, penaltyPercent: 0 }, chapter).points >
-          (submission?.points ?? 0),
+            (submission?.points ?? 0),
       ),
     },
     basis: {
       submitter: submitter.name,
       counted: graded[0]?.stored.id,
       submissions: Object.fromEntries(work.map((entry) => [entry.stored.id, getBasis(entry, chapter)])),
+      undated: undated.map(({ stored }) => stored.id),
       due: clock.due,
       isExtended: extension !== undefined,
       ...{ maxPoints, parts, extraCredit, requiredStretch, hasIgnoredDraft },

@@ -6,6 +6,7 @@
  */
 
 import { formatCommand } from "#engine/course/format-command.ts";
+import type { PartReport } from "#engine/report/json.ts";
 import { joinWords } from "#lib/text";
 import { displayPath } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
@@ -15,6 +16,9 @@ import { GradebookStore, type StoredResult } from "./store.ts";
 
 /** The version of the rule for points, which is stored with each part's report. Release 2.0 stored none. */
 export const pointsRule = 2;
+
+/** A report as release 2.0 stored it. It has `lastCountedStep` if the lesson's later tests didn't count. */
+export type OldPartReport = PartReport & { readonly lastCountedStep?: number };
 
 /** Returns whether a result has points from the rule of release 2.0. */
 export function hasOldPoints(result: StoredResult | undefined): boolean {

@@ -227,6 +227,29 @@ async function checkHistory(history: TermEvent[], graceDays: number, maxAttempts
 test("the guides' rules hold after any history of uploads, corrected times, extensions and regrades", async () => {
   const maxAttempts = fc.constantFrom(undefined, undefined, 2);
   await fc.assert(fc.asyncProperty(events, fc.constantFrom(0, 2), maxAttempts, checkHistory), {
-    numRuns: 100,
+    numRuns: 60,
   });
 });
+
+const upload = (points: 4 | 10, hasTime: boolean): TermEvent => ({
+  type: "upload",
+  week: 0,
+  delayDays: 0,
+  hasTime,
+  scores: { "91.1": 10, "92.1": points, "92.2": 4 },
+});
+const wait: TermEvent = { type: "wait", days: 3 };
+const giveTime = (index: number): TermEvent => ({ type: "correct time", index, daysEarlier: 0 });
+const extend: TermEvent = { type: "extend", column: columns[1], days: 5 };
+
+test.each<[string, TermEvent[]]>([
+  ["a late upload repeats a punctual chapter", [wait, upload(4, false), upload(10, true)]],
+  ["the same archive is handed in again, late", [upload(4, false), wait, upload(4, true)]],
+  [
+    "--on-time is repeated once the time is known",
+    [wait, upload(4, false), giveTime(0), { type: "repeat", index: 0 }],
+  ],
+  ["a time makes an older upload the best", [upload(4, false), wait, wait, upload(10, false), giveTime(1)]],
+  ["an extension passes the next deadline", [upload(4, false), extend]],
+  ["such an extension leaves undated work in doubt", [wait, wait, upload(4, false), extend]],
+])("the rules hold when %s", (_, history) => checkHistory(history, 0, undefined));

@@ -18,7 +18,7 @@ const chapter = "91-counter";
 
 /** The submissions that students take in turn, each with its marks before and after the suite is fixed. */
 const cases = [
-  { files: sampleWork.offByOne, marks: [6.67, 10] },
+  { files: sampleWork.offByOne, marks: [5, 10] },
   { files: { ...sampleWork.add, ...sampleWork.counter }, marks: [15] },
   { files: sampleWork.counter, marks: [5] },
 ] as const;

@@ -95,6 +95,6 @@ describe.skipIf(unsupportedReason !== undefined)("in class", () => {
   test("a crash that recurs fails its test", async () => {
     const grade = await createClass(faults["the worker crashes"], 9);
     // The graded run makes two attempts, and so does the practice run that the feedback shows.
-    expect(await grade()).toEqual({ points: 6.66, warnings: [], problems: [], attempts: 4 });
+    expect(await grade()).toEqual({ points: 5, warnings: [], problems: [], attempts: 4 });
   });
 });

@@ -17,8 +17,8 @@ const policy = {
   runs: 2,
 };
 
-/** Two of the uploads lack the server's sync, so part 01.1 earns 2.76 of its 9 points: 49.76 of 56. */
-const withoutSync = 44.43;
+/** Two of the uploads lack the server's sync, so part 01.1 earns 4.14 of its 9 points: 51.14 of 56. */
+const withoutSync = 45.66;
 
 describeConfined("a class on Moodle", () => {
   const scratch = createTestFolder();

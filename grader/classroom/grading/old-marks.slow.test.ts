@@ -1,11 +1,11 @@
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { listFiles } from "#engine/course/list-files.ts";
-import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
 import { readGradebook, storeIntake } from "../gradebook/build-gradebook.ts";
 import { listProblems } from "../gradebook/format-marks.ts";
 import { GradebookStore } from "../gradebook/store.ts";
+import { describeConfined } from "../intake/test-exports.ts";
 import { gradeClass } from "./batch.ts";
 import type { JobRunner } from "./job.ts";
 import { mergeShards } from "./merge.ts";
@@ -24,11 +24,12 @@ const regrade = (login: string, folder = course.folder, run = runTests) =>
     includes: ({ name }) => name === login,
   });
 const readPoints = async () => (await readGradebook(course.folder)).rows.map(({ marks }) => marks[0]?.points);
+const readFeedback = () => course.read("class/reports/91-counter/feedback/ada/91-feedback.html");
 const readStore = () => listFiles(course.path, "class/gradebook").map((path) => [path, course.read(path)]);
 
 function submit(submitter: string, folder = course.folder): void {
   const origin = { platform: "folder", entries: [submitter] } as const;
-  const candidates = [{ submitter, chapter, files: sampleWork.add, submittedAt: undefined, origin }];
+  const candidates = [{ submitter, chapter, files: sampleWork.offByOne, submittedAt: undefined, origin }];
   storeIntake(folder, [chapter], { candidates, rejections: [], rows: [] });
 }
 
@@ -39,7 +40,7 @@ function copyClass(from: string, to: string) {
   return { ...course.folder, path };
 }
 
-// Ada and Bob have 2 points from release 2.0, for work that now earns 10.
+// Ada and Bob have 2 points from release 2.0, for work that now earns 5.
 beforeAll(async () => {
   const store = new GradebookStore(course.folder.path);
   for (const login of ["ada", "bob"]) {
@@ -50,7 +51,12 @@ beforeAll(async () => {
     const parts = result.parts.map(({ inputs: { pointsRule: _, ...inputs }, report, ...part }) => ({
       ...part,
       inputs,
-      report: { ...report, points: 1 },
+      report: {
+        ...report,
+        points: 1,
+        lastCountedStep: 1,
+        tests: report.tests.map(({ heading: _, ...test }) => test),
+      },
     }));
     store.writeResult(submission, { ...result, parts });
   }
@@ -75,10 +81,11 @@ test("old marks are still published, while work that was left ungraded waits for
   submit("cy");
   expect((await course.run("class grade --class=class")).output).toContain("No more work on it is graded");
   expect(await readPoints()).toEqual([2, 2, undefined]);
-  expect(course.read("class/reports/91-counter/feedback/ada/91-feedback.html")).toContain("release 2.0");
+  expect(readFeedback()).toContain("In release 2.0, only the tests up to step 1 counted");
+  expect(readFeedback()).not.toContain("quarter");
 });
 
-describe.skipIf(checkSandboxSupport())("an interrupted regrade", () => {
+describeConfined("an interrupted regrade", () => {
   test("publishes nothing until it is finished", async () => {
     await regrade("ada");
     await expect(readPoints()).rejects.toThrow("regrade the rest");
@@ -86,7 +93,8 @@ describe.skipIf(checkSandboxSupport())("an interrupted regrade", () => {
     expect((await course.run("class grade late --class=class")).output).toMatch(/regrade\s+the\s+rest/);
     expect(readStore()).toEqual(before);
     expect((await course.run("class grade late --regrade --class=class")).status).toBe(0);
-    expect(await readPoints()).toEqual([10, 10, 10]);
+    expect(await readPoints()).toEqual([5, 5, 10]);
+    expect(readFeedback()).toContain("quarter");
   });
 });
 
@@ -94,7 +102,7 @@ test("a failed regrade keeps the old points only while nobody has new ones", asy
   await regrade("bob", course.folder, async (_, save) => save({ problem: "It crashed." }));
   expect(await readPoints()).toEqual([2, 2, undefined]);
   await regrade("ada");
-  expect(await readPoints()).toEqual([10, undefined, undefined]);
+  expect(await readPoints()).toEqual([5, undefined, undefined]);
   expect(listProblems(await readGradebook(course.folder))).toEqual([
     expect.stringContaining("no longer count"),
   ]);
@@ -113,5 +121,5 @@ test("a merge refuses new work, and publishes a regrade only once it has every s
   await mergeShard("ada");
   await expect(readPoints()).rejects.toThrow("regrade the rest");
   await mergeShard("bob");
-  expect(await readPoints()).toEqual([10, 10, undefined]);
+  expect(await readPoints()).toEqual([5, 5, undefined]);
 });

@@ -51,7 +51,7 @@ describeConfined("feedback", () => {
     expect(feedback).toContain("npm run replay");
     expect(feedback).not.toContain(graded);
     expect(await submit(`if (a === ${practice}) return a; ${leak}`)).not.toContain(graded);
-    expect(await readPoints()).toEqual([6.67, 6.67]);
+    expect(await readPoints()).toEqual([5, 5]);
   });
 
   test("withholds a failure that only a graded run has, which costs everyone the same, and which the instructor can replay", async () => {
@@ -59,7 +59,7 @@ describeConfined("feedback", () => {
     const feedback = await submit(`if (a === ${graded}) throw new Error(String(a));`);
     expect(feedback).toContain("We have no practice run that shows the failure");
     expect(feedback).not.toContain(graded);
-    expect(await readPoints()).toEqual([6.67, 6.67]);
+    expect(await readPoints()).toEqual([5, 5]);
     const { output } = await course.run("replay 91.1 --class=class --student=bob");
     expect(output).toContain("Warning: This is a graded run");
     expect(output).toContain(`Error: ${graded}`);

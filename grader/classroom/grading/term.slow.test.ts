@@ -46,7 +46,7 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   expect(wrongChapter).toEqual({ status: 2, output: expect.stringContaining("Nothing was taken") });
   expect(existsSync(join(term.path, "class/gradebook"))).toBe(false);
   let output = await gradeClass("week1 --chapters=91 --on-time");
-  expect(output).toMatch(/^ada +23.34 +23.34\nbob +0 +0 +missing\ncy +10 +10$/m);
+  expect(output).toMatch(/^ada +20 +20\nbob +0 +0 +missing\ncy +10 +10$/m);
   expect(term.read("class/reports/91-counter/feedback/cy/91-feedback.html")).toMatch(
     /Ignored \S*counter \(1\)\.ts.*Ignored \S*add\.js/,
   );
@@ -60,7 +60,7 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   output = await gradeClass("week2 --chapters=91,92 --times=times.csv");
   expect(output).toContain("Chapter 92: add.ts; 2024-03-01T23:59:20+01:00 from");
   expect(output).toContain("1 earlier mark changed:\n  bob, chapter 91: missing → 16 (new submission)\n");
-  expect(output).toMatch(/^ada +23.34 +10 +33.34$/m);
+  expect(output).toMatch(/^ada +20 +10 +30$/m);
 
   term.upload("week3", "red", "93", { ...add, ...counter });
   term.upload("week3", "cy", "93", add);
@@ -89,8 +89,8 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   expect(await gradeClass("--regrade --dry-run")).toContain(`
 3 marks would change:
      +4  bob, chapter 91: 16 → 20 (extension until 2024-02-04T12:00:00Z)
-  +6.66  ada, chapter 91: 23.34 → 30 (suite of 91.1 changed)
    +7.5  cy, chapter 92: missing → 7.5 (override: Oral exam.)
+    +10  ada, chapter 91: 20 → 30 (suite of 91.1 changed)
 `);
   expect(listFiles()).toEqual(before);
   output = await gradeClass("--regrade");
@@ -108,7 +108,7 @@ bob           20        0       15     35  91: extension; 92: missing; 93: team 
 cy            10      7.5       10   27.5  92: missing, override
 
 3 earlier marks changed:
-  ada, chapter 91: 23.34 → 30 (suite of 91.1 changed)
+  ada, chapter 91: 20 → 30 (suite of 91.1 changed)
   bob, chapter 91: 16 → 20 (extension until 2024-02-04T12:00:00Z)
   cy, chapter 92: missing → 7.5 (override: Oral exam.)
 `);

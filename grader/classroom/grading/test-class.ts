@@ -13,7 +13,7 @@ const readSolution = (file: string) => readFileSync(join(fixture, "solutions/90-
 export const sampleWork = {
   add: { "add.ts": readSolution("add.ts") },
   counter: { "counter.ts": readSolution("counter.ts") },
-  /** This fails one of the first part's three tests, and earns 6.67 points. */
+  /** This fails one of the first part's three tests, and earns 5 points. */
   offByOne: { "add.ts": readSolution("add.ts").replace("a + b", "a + b + 1") },
 };
 

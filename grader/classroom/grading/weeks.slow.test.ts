@@ -87,7 +87,7 @@ describeConfined("a chapter in two installments", () => {
         readOutputSync("git", [...settings, ...args], { cwd: join(course.path, "repos/ada"), env });
     };
     commit(1, offByOne);
-    expect(await grade("repos --chapters=91a")).toMatch(/^ada +6.67 +6.67$/m);
+    expect(await grade("repos --chapters=91a")).toMatch(/^ada +5 +5$/m);
     commit(2, add);
     commit(3, { "add.ts": `${add["add.ts"]}// Done.\n` });
     commit(4, offByOne);

@@ -263,3 +263,19 @@ describeConfined("a class in many shapes", () => {
     expect(compiled.files.map(({ error }) => error)).toEqual([undefined]);
   });
 });
+
+describeConfined("the hash of an upload", () => {
+  test.each<[string, (files: TestFiles) => TestFiles]>([
+    ["an archive", (files) => ({ "ada.tar": createTar(files) })],
+    ["a folder", (files) => nest("ada", files)],
+  ])("of %s covers the chapters that aren't being graded", async (_, wrap) => {
+    const hashUpload = async (upload: TestFiles) => {
+      const folder = writeFiles(createTestFolder(), upload);
+      return (await readExports([folder], ["ada"], { chapters: [ch01] })).candidates[0]?.origin.uploadHash;
+    };
+    const upload = wrap({ ...work, [hashPath]: `${hash}// 1` });
+    const original = await hashUpload(upload);
+    expect(await hashUpload(upload)).toBe(original);
+    expect(await hashUpload(wrap({ ...work, [hashPath]: `${hash}// 2` }))).not.toBe(original);
+  });
+});
