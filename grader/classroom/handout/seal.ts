@@ -55,7 +55,7 @@ function formatLoader(bundle: string, types: string): string {
   return [
     "// This built-in substitute is sealed, because it would answer some of its chapter's tests.",
     ...imports.map((specifier, i) => `import * as module${i} from ${specifier};`),
-    'import type * as types from "./types.js";',
+    'import type * as types from "./types.d.ts";',
     "declare function atob(text: string): string;",
     `const imported = new Map<string, object>([${imports.map((specifier, i) => `[${specifier}, module${i}]`)}]);`,
     "const exported = {} as typeof types;",
