@@ -11,7 +11,7 @@ export const databases = ["async", "sync"];
 /** A client's message to one of the databases. Its output is the server's reply. */
 export interface DatabaseCall {
   readonly database: string;
-  readonly message: Write | Read;
+  readonly message: Readonly<Read | Write>;
 }
 
 function createProgram({ modules, self, members }: StoreNodeConfig): CompositeProgram {
