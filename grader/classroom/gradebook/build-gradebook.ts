@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { loadRubric } from "#engine/course/chapters.ts";
 import { listLayers } from "#engine/course/layers.ts";
 import { sum } from "#engine/runner/score.ts";
-import { pluralize } from "#lib/text";
+import { joinWords, pluralize } from "#lib/text";
 import { displayPath } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import type { Intake } from "../intake/types.ts";
@@ -271,6 +271,7 @@ export function listWarnings(gradebook: Gradebook): string[] {
     ...new Set(rows.flatMap(({ marks }) => marks.flatMap((mark) => listIncidents(store, mark)))),
     ...new Set(rows.flatMap((row) => [...listUncountedWork(folder, row)])),
     ...new Set(rows.flatMap(({ marks }) => marks.flatMap(checkUnhashedUpload))),
+    ...chapters.flatMap(({ slug }) => checkRedatedUploads(store, slug, rows)),
     ...listChapterWarnings(gradebook),
     ...checkTimeZone(folder),
   ];
@@ -309,7 +310,7 @@ function listIncidents(store: GradebookStore, { chapter, submitter }: ChapterMar
     .map((incident) => `${subject}: ${incident} Its work was repeated, so the mark isn't affected.`);
 }
 
-/** Returns a warning if a late time may belong to work that release 2.0 took as punctual, without hashing its upload. */
+/** Returns a warning if a late time may belong to punctual work, but release 2.0 recorded one of the two without a hash. */
 function checkUnhashedUpload({
   chapter,
   submitter,
@@ -317,17 +318,53 @@ function checkUnhashedUpload({
   otherSubmissions,
   override,
 }: ChapterMark): string[] {
-  if (!submission || submission.origin.uploadHash || override) return [];
+  if (!submission || override) return [];
   const hasLateTwin = otherSubmissions.some(
     (other) =>
       other.daysLate > 0 &&
+      !(other.origin.uploadHash && submission.origin.uploadHash) &&
       mayGiveTimeOf(other, submission) &&
       hashFiles(other.readFiles()) === hashFiles(submission.readFiles()),
   );
   if (!hasLateTwin) return [];
+  const subject = `${submitter.name}, chapter ${getColumnKey(chapter)}`;
+  if (submission.origin.uploadHash)
+    return [
+      `${subject}: work without a time counts as punctual, but release 2.0 recorded the same code as late. ` +
+        "To restore the penalty, pass that export again with its --times.",
+    ];
   return [
-    `${submitter.name}, chapter ${getColumnKey(chapter)}: a late upload has the same code as one that release 2.0 ` +
+    `${subject}: a late upload has the same code as one that release 2.0 ` +
       "took as punctual, which still counts. If there was only one upload, set the mark with an override.",
+  ];
+}
+
+/** Returns a warning if a late time costs someone points or late days, although it may belong to a second, identical upload. */
+function checkRedatedUploads(
+  store: GradebookStore,
+  chapter: string,
+  rows: readonly GradebookRow[],
+): string[] {
+  const key = getColumnKey(chapter);
+  const isAffected = ({ submitter, submission, otherSubmissions, override, isExcused }: ChapterMark) => {
+    if (!submission || override || isExcused) return false;
+    return [submission, ...otherSubmissions].some(
+      ({ path, origin, daysLate, rawPoints }) =>
+        daysLate > 0 &&
+        (origin.installment ?? key) === key &&
+        (submission.graceDays > 0 ? rawPoints >= submission.points : rawPoints > submission.points) &&
+        store.listRedated(chapter, submitter.name).some((stored) => stored.path === path),
+    );
+  };
+  const affected = rows.flatMap(({ marks }) =>
+    marks.filter((mark) => mark.chapter === chapter && isAffected(mark)),
+  );
+  if (affected.length === 0) return [];
+  const names = joinWords([...new Set(affected.map(({ submitter }) => submitter.name))]);
+  return [
+    `Chapter ${key}: work by ${names} that you took without a time counts as late, because an identical upload has a late time. ` +
+      "If it was also handed in by the deadline, pass the punctual download again, with --times and a CSV file " +
+      "that gives the deadline as its time. Otherwise, the mark is right.",
   ];
 }
 

@@ -173,13 +173,23 @@ export class GradebookStore {
    * both with and without its time is listed only with it.
    */
   listSubmissions(chapter: string, submitter: string): StoredSubmission[] {
+    const all = this.#listRecords(chapter, submitter);
+    return all.filter((stored) => !all.some((other) => givesTimeOf(other, stored)));
+  }
+
+  /** Returns the submissions that are listed in place of an identical upload without a time. */
+  listRedated(chapter: string, submitter: string): StoredSubmission[] {
+    const all = this.#listRecords(chapter, submitter);
+    return all.filter((stored) => all.some((other) => givesTimeOf(stored, other)));
+  }
+
+  #listRecords(chapter: string, submitter: string): StoredSubmission[] {
     const folder = this.#getSubmitterPath(getChapterSlug(chapter), submitter);
-    const all = listFolders(folder).flatMap((id) => {
+    return listFolders(folder).flatMap((id) => {
       const path = join(folder, id);
       const details = readJson<StoredSubmission>(join(path, "submission.json"));
       return details ? [{ ...details, chapter: getChapterSlug(chapter), submitter, id, path }] : [];
     });
-    return all.filter((stored) => !all.some((other) => givesTimeOf(other, stored)));
   }
 
   /** Stores a candidate, unless the same files with the same time and origin are already there. */
@@ -189,14 +199,17 @@ export class GradebookStore {
     // Release 2.0 didn't hash uploads, and passing one of its exports again mustn't duplicate the work.
     const { uploadHash: _, ...unhashed } = origin;
     const oldId = getSubmissionId({ ...candidate, origin: unhashed });
-    const isOld = existsSync(join(folder, oldId, "submission.json"));
+    const old = readJson<StoredSubmission>(join(folder, oldId, "submission.json"));
+    const isOld = old !== undefined && [undefined, origin.uploadHash].includes(old.origin.uploadHash);
     const id = isOld ? oldId : getSubmissionId(candidate);
     const path = join(folder, id);
     const undated = this.listSubmissions(chapter, submitter).find((other) => givesTimeOf(candidate, other));
     const stored = readJson<StoredSubmission>(join(path, "submission.json"));
     // Learning the time of a submission doesn't make it a new attempt, and doesn't change its result.
     const receivedAt = (stored ?? undated)?.receivedAt ?? now.toISOString();
-    const details = { submittedAt, origin: isOld ? unhashed : origin, receivedAt };
+    // Only a matching time shows that this is the very upload that 2.0 recorded, so undated work gets no hash.
+    const uploadHash = isOld && !submittedAt ? undefined : (origin.uploadHash ?? stored?.origin.uploadHash);
+    const details = { submittedAt, origin: { ...unhashed, ...(uploadHash && { uploadHash }) }, receivedAt };
     if (!stored) {
       for (const [name, text] of Object.entries(files)) writeFileAtomic(join(path, "files", name), text);
       for (const name of ["explanations.json.gz", "result.json"])
@@ -204,7 +217,11 @@ export class GradebookStore {
           writeFileAtomic(join(path, name), readFileSync(join(undated.path, name)));
     }
     // Pushing only a file that isn't graded leaves the ID as it is.
-    if (!stored || String(stored.origin.ignored) !== String(origin.ignored))
+    if (
+      !stored ||
+      stored.origin.uploadHash !== uploadHash ||
+      String(stored.origin.ignored) !== String(origin.ignored)
+    )
       writeJson(join(path, "submission.json"), details);
     return { ...details, chapter, submitter, id, path };
   }

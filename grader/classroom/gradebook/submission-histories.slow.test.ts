@@ -9,7 +9,7 @@ import { gradeClass } from "../grading/batch.ts";
 import type { JobRunner } from "../grading/job.ts";
 import { TestClass } from "../grading/test-class.ts";
 import { samplePart } from "../reports/sample-gradebook.ts";
-import { storeIntake, updateGradebook } from "./build-gradebook.ts";
+import { listWarnings, storeIntake, updateGradebook } from "./build-gradebook.ts";
 import type { GradingPolicy } from "./policy.ts";
 import { hashJson, storeFolder } from "./store.ts";
 
@@ -74,6 +74,8 @@ const isSameUpload = (a: Collection, b: Collection) =>
 
 class Term {
   readonly collections: Collection[] = [];
+  /** Release 2.0 didn't. */
+  hashesUploads = true;
   readonly #extraDays = new Map<string, number>();
   readonly #policy: GradingPolicy;
   #today = 0;
@@ -112,7 +114,11 @@ class Term {
         "add.ts": JSON.stringify(Object.entries(scores).filter(([part]) => part.startsWith(key.slice(0, 2)))),
       },
       submittedAt: statedDay === undefined ? undefined : at(statedDay),
-      origin: { platform: "folder" as const, entries: ["ada.zip"], uploadHash: hashJson(scores) },
+      origin: {
+        platform: "folder" as const,
+        entries: ["ada.zip"],
+        ...(this.hashesUploads && { uploadHash: hashJson(scores) }),
+      },
     }));
     const now = new Date(day(this.#today).getTime() + ++this.#commands);
     storeIntake(
@@ -152,7 +158,7 @@ class Term {
       isRegrade: event.type === "regrade",
     });
     const { gradebook, changes } = await updateGradebook(folder, day(100));
-    return { points: gradebook.rows[0]!.marks.map(({ points }) => points ?? 0), changes };
+    return { points: gradebook.rows[0]!.marks.map(({ points }) => points ?? 0), changes, gradebook };
   }
 
   /** Returns whether the instructor has stated a time at which an upload that was collected without one can have arrived. */
@@ -253,3 +259,34 @@ test.each<[string, TermEvent[]]>([
   ["an extension passes the next deadline", [upload(4, false), extend]],
   ["such an extension leaves undated work in doubt", [wait, wait, upload(4, false), extend]],
 ])("the rules hold when %s", (_, history) => checkHistory(history, 0, undefined));
+
+/** Plays events, and returns the mark for chapter 91 and the warnings about its times. */
+async function playAll(term: Term, ...history: TermEvent[]) {
+  for (const event of history) await term.play(event);
+  const { points, gradebook } = await term.play({ type: "wait", days: 0 });
+  return [points[0], ...listWarnings(gradebook).filter((text) => /chapter 91.*--times/i.test(text))];
+}
+
+test("if --on-time lifts a penalty from release 2.0, a warning says how to restore it", async () => {
+  const term = new Term(0, undefined);
+  term.hashesUploads = false;
+  expect(await playAll(term, wait, upload(4, true))).toEqual([7]);
+  term.hashesUploads = true;
+  expect(await playAll(term, upload(4, false))).toEqual([10, expect.stringContaining("restore the penalty")]);
+  const records = listRecords();
+  expect((await playAll(term, upload(4, true)))[0]).toBe(7);
+  // A shard may still have the record without its hash.
+  term.hashesUploads = false;
+  expect((await playAll(term, upload(4, true)))[0]).toBe(7);
+  expect(listRecords()).toEqual(records);
+});
+
+test.each([
+  ["points", 0, 7],
+  ["late days", 3, 10],
+])("if dating an upload costs %s, a warning says how to undo that", async (_, graceDays, points) => {
+  const term = new Term(graceDays, undefined);
+  const warning = expect.stringMatching(/work by ada .* counts as late/);
+  expect(await playAll(term, wait, upload(4, false), upload(4, true))).toEqual([points, warning]);
+  expect(await playAll(term, { type: "correct time", index: 0, daysEarlier: 3 })).toEqual([10]);
+});

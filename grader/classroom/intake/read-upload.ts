@@ -44,7 +44,10 @@ export async function readUpload(
       .filter(({ path }) => !isToolPath(path) && !path.endsWith("/"))
       .map((file) => ({ ...file, entry, label: prefix + file.path }));
     trees.push(tree);
-    if (depth === 0) for (const file of tree) fingerprints.push(await fingerprintFile(file));
+    // A stray file, such as the .DS_Store that comes from opening a folder, doesn't make this another upload.
+    if (depth === 0)
+      for (const file of tree.filter(({ path }) => isSourcePath(path)))
+        fingerprints.push(await fingerprintFile(file));
     // An archive next to a chapter's folder is most likely an older version of it.
     const hasChapterFolder = tree.some(
       ({ path }) =>
@@ -93,10 +96,10 @@ export async function readUpload(
 
 const hashContent = (content: Buffer | string) => createHash("sha256").update(content).digest("hex");
 
-/** Identifies a file by its name and size, and source code by its content too. */
+/** Identifies a source file by its name, its size and, if it can be read, its content. */
 async function fingerprintFile(file: UploadedFile): Promise<string> {
   const summary = `${file.label} ${file.size}`;
-  if (!file.isRegular || !isSourcePath(file.path) || file.size > maxSourceBytes) return summary;
+  if (!file.isRegular || file.size > maxSourceBytes) return summary;
   try {
     return `${summary} ${hashContent(await file.read())}`;
   } catch {

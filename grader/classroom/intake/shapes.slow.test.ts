@@ -265,14 +265,20 @@ describeConfined("a class in many shapes", () => {
 });
 
 describeConfined("the hash of an upload", () => {
+  const hashUpload = async (upload: TestFiles) => {
+    const folder = writeFiles(createTestFolder(), upload);
+    return (await readExports([folder], ["ada"], { chapters: [ch01] })).candidates[0]!.origin.uploadHash;
+  };
+
+  test("ignores stray files in a folder", async () => {
+    const stray = { ".DS_Store": "icons", "notes.txt": "Looks fine." };
+    expect(await hashUpload(nest("ada", { ...work, ...stray }))).toBe(await hashUpload(nest("ada", work)));
+  });
+
   test.each<[string, (files: TestFiles) => TestFiles]>([
     ["an archive", (files) => ({ "ada.tar": createTar(files) })],
     ["a folder", (files) => nest("ada", files)],
   ])("of %s covers the chapters that aren't being graded", async (_, wrap) => {
-    const hashUpload = async (upload: TestFiles) => {
-      const folder = writeFiles(createTestFolder(), upload);
-      return (await readExports([folder], ["ada"], { chapters: [ch01] })).candidates[0]?.origin.uploadHash;
-    };
     const upload = wrap({ ...work, [hashPath]: `${hash}// 1` });
     const original = await hashUpload(upload);
     expect(await hashUpload(upload)).toBe(original);

@@ -53,7 +53,7 @@ export interface CandidateOrigin {
   /** The exact names of the export's top-level entries. They are untrusted, and feedback archives need them. */
   readonly entries: readonly string[];
   readonly commit?: string;
-  /** A hash of the whole upload, including its other chapters. Checkouts and the records of release 2.0 have none. */
+  /** A hash of the upload's source files and archives, in any chapter. Checkouts have none, and release 2.0 recorded none. */
   readonly uploadHash?: string;
   /** The key of the installment that the work was collected for, such as "12a". The gradebook adds it. */
   readonly installment?: string;
