@@ -51,6 +51,20 @@ export function readRuleState(
   };
 }
 
+/** Prepares a chapter for leaving the old rule. The failures of earlier attempts would look as if this regrade had tried that work. */
+export function forgetFailedRegrades(folder: ClassFolder, chapter: string): void {
+  const { rule, oldSubmitters } = readRuleState(folder, chapter);
+  if (rule !== "old") return;
+  const store = new GradebookStore(folder.path);
+  for (const { name } of new Set(oldSubmitters))
+    for (const submission of store.listSubmissions(chapter, name)) {
+      const result = store.readResult(submission);
+      if (result?.problem === undefined || !hasOldPoints(result)) continue;
+      const { problem: _, problemInputs: __, ...kept } = result;
+      store.writeResult(submission, kept);
+    }
+}
+
 /** Returns the command that regrades some chapters. */
 function formatRegrade({ path }: ClassFolder, chapters: readonly string[]): string {
   const numbers = chapters.map((slug) => slug.slice(0, 2));

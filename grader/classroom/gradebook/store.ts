@@ -87,6 +87,8 @@ export interface StoredResult {
   readonly parts: readonly StoredPart[];
   /** The reason why the latest attempt failed. The parts are then those of the last attempt that succeeded. */
   readonly problem?: string;
+  /** A hash of the inputs of the attempt that failed. */
+  readonly problemInputs?: string;
   /** The deaths of processes whose work was repeated while these parts were graded. */
   readonly incidents?: readonly string[];
 }

@@ -3,14 +3,20 @@ import { UsageError } from "#support/usage-error.ts";
 import { type ClassFolder, readClassFolder } from "../gradebook/class-folder.ts";
 import { getChapterSlug, listChapterColumns } from "../gradebook/columns.ts";
 import { mergeFacts } from "../gradebook/platform-facts.ts";
-import { assertNoOldMarks, hasNewPoints } from "../gradebook/points-rule.ts";
+import {
+  assertNoOldMarks,
+  forgetFailedRegrades,
+  hasNewPoints,
+  readRuleState,
+} from "../gradebook/points-rule.ts";
 import { listSubmitters } from "../gradebook/roster.ts";
-import { GradebookStore } from "../gradebook/store.ts";
+import { GradebookStore, hashJson } from "../gradebook/store.ts";
 import { isUpToDate, listTargets } from "./batch.ts";
 
 /**
  * Copies the submissions and results from copies of a class folder, in which shards were graded. A result is taken only
- * if grading here would reproduce it, so a shard with another secret or other suites can't change a mark.
+ * if grading here would reproduce it, so a shard with another secret or other suites can't change a mark. If a shard
+ * failed to regrade a submission, the reason is added to the result that is already here.
  *
  * @returns The number of results that were taken from each shard.
  */
@@ -38,6 +44,9 @@ export async function mergeShards(folder: ClassFolder, shardFolders: readonly st
     }
   // The facts may define teams.
   const { roster } = readClassFolder(folder.path, folder.root);
+  for (const chapter of folder.chapters)
+    if (shardFolders.some((path) => readRuleState({ ...folder, roster, path }, chapter).rule !== "old"))
+      forgetFailedRegrades({ ...folder, roster }, chapter);
   const counts: number[] = [];
   for (const { shard, chapters } of shards) {
     let count = 0;
@@ -56,8 +65,13 @@ export async function mergeShards(folder: ClassFolder, shardFolders: readonly st
         const ours = store.readResult(copy);
         const isFirstFailure = ours === undefined && theirs?.parts.length === 0;
         if (!theirs || isUpToDate(target, files, ours)) continue;
-        if (!isFirstFailure && !isUpToDate(target, files, theirs)) continue;
-        store.writeResult(copy, theirs, shard.readExplanations(original));
+        const { problem, problemInputs } = theirs;
+        const isNewFailure = problem !== ours?.problem && problemInputs === hashJson([...target.inputs]);
+        if (isFirstFailure || isUpToDate(target, files, theirs))
+          store.writeResult(copy, theirs, shard.readExplanations(original));
+        else if (ours && problem !== undefined && isNewFailure)
+          store.writeResult(copy, { ...ours, problem, problemInputs });
+        else continue;
         count++;
       }
     }

@@ -15,6 +15,7 @@ import { sampleWork, TestClass } from "./test-class.ts";
 const chapter = "91-counter";
 const course = new TestClass({ chapters: { 91: {} } }, "login,name\nada,A\nbob,B\ncy,C");
 const runTests: JobRunner = async (job, save) => save(await runJob(course.root, job, undefined));
+const crash: JobRunner = async (_, save) => save({ problem: "It crashed." });
 const regrade = (login: string, folder = course.folder, run = runTests) =>
   gradeClass(folder, {
     chapters: [chapter],
@@ -99,9 +100,11 @@ describeConfined("an interrupted regrade", () => {
 });
 
 test("a failed regrade keeps the old points only while nobody has new ones", async () => {
-  await regrade("bob", course.folder, async (_, save) => save({ problem: "It crashed." }));
+  await regrade("bob", course.folder, crash);
   expect(await readPoints()).toEqual([2, 2, undefined]);
   await regrade("ada");
+  await expect(readPoints(), "the retry hasn't reached Bob").rejects.toThrow("regrade the rest");
+  await regrade("bob", course.folder, crash);
   expect(await readPoints()).toEqual([5, undefined, undefined]);
   expect(listProblems(await readGradebook(course.folder))).toEqual([
     expect.stringContaining("no longer count"),
@@ -122,4 +125,18 @@ test("a merge refuses new work, and publishes a regrade only once it has every s
   await expect(readPoints()).rejects.toThrow("regrade the rest");
   await mergeShard("bob");
   expect(await readPoints()).toEqual([5, 5, undefined]);
+});
+
+test("a merge takes a shard's failure, but not one from an earlier attempt or with other settings", async () => {
+  await regrade("bob", course.folder, crash);
+  const first = copyClass("class", "first");
+  const second = copyClass("class", "second");
+  await regrade("ada", first);
+  await regrade("bob", { ...second, policy: { ...second.policy, runs: 77 } }, crash);
+  await mergeShards(course.folder, [first.path, second.path]);
+  await expect(readPoints()).rejects.toThrow("regrade the rest");
+  await regrade("bob", second, crash);
+  expect(await mergeShards(course.folder, [second.path, first.path])).toEqual([1, 0]);
+  expect(await readPoints()).toEqual([5, undefined, undefined]);
+  expect(listProblems(await readGradebook(course.folder))).toEqual([expect.stringContaining("It crashed.")]);
 });
