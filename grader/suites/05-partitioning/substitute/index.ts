@@ -1,6 +1,6 @@
 /*
- * The built-in substitute for chapter 05's hash ring. It uses rendezvous hashing (Thaler and Ravishankar, 1998), so it
- * doesn't give away the solution: each key belongs to a partition, which ranks the nodes by a hash of the partition and the
+ * The built-in substitute for chapter 05's hash ring. It uses rendezvous hashing (Thaler and Ravishankar, 1998).
+ * Each key belongs to a partition, which ranks the nodes by a hash of the partition and the
  * node together. As on a ring, adding or removing a node leaves the order of the others unchanged.
  */
 import { hashString } from "#lib/random";
