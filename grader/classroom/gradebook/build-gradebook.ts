@@ -363,7 +363,7 @@ function checkRedatedUploads(
   const names = joinWords([...new Set(affected.map(({ submitter }) => submitter.name))]);
   return [
     `Chapter ${key}: work by ${names} that you took without a time counts as late, because an identical upload has a late time. ` +
-      "If it was also handed in by the deadline, pass the punctual download again, with --times and a CSV file " +
+      "If it was also handed in by the deadline, pass the punctual download again, with --on-time, and --times with a CSV file " +
       "that gives the deadline as its time. Otherwise, the mark is right.",
   ];
 }
