@@ -22,7 +22,7 @@ test("explains how to fix an invalid command", () => {
   expect(() => parse("drop n1 200%")).toThrow("drop n1 10%");
   expect(() => parse("wait long")).toThrow("wait 3");
   expect(() => parseConsoleCommand("kill leader", ids, undefined)).toThrow(
-    "There is no leader right now. Specify a node by ID.",
+    "No node leads this cluster. Name one instead, such as n1.",
   );
 });
 

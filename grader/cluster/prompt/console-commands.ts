@@ -131,7 +131,7 @@ export function resolveNodes(
   return names.flatMap((name) => {
     if (name === "all") return ids;
     if (name === "leader" && leader === undefined)
-      throw new UsageError("There is no leader right now. Specify a node by ID.");
+      throw new UsageError("No node leads this cluster. Name one instead, such as n1.");
     const id = name === "leader" ? leader! : name;
     if (!ids.includes(id)) throw new UsageError(`Unknown node "${name}": expected one of ${ids.join(", ")}.`);
     return [id];

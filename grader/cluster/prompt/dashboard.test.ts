@@ -73,6 +73,7 @@ test("preserves the input line while the status above it changes", () => {
     const lines = createInterface({ input: keys, output: terminal, terminal: true, prompt: "> " });
     let state = ["n1  leads", "n2  follows"];
     const dashboard = new Dashboard(lines, terminal, () => state);
+    keys.on("keypress", () => dashboard.wrapCursor());
     const scrollback = ["Write help."];
     dashboard.print("Write help.");
     let typed = "";
@@ -113,4 +114,16 @@ test("preserves the input line while the status above it changes", () => {
     lines.close();
     expect(terminal.visibleLines.join("\n").trimEnd()).toBe(scrollback.join("\n"));
   }
+});
+
+test.each([17, 18, 19, 38])("a pasted line of %i characters erases nothing above it", (length) => {
+  const terminal = new FakeTerminal();
+  const keys = new PassThrough();
+  const lines = createInterface({ input: keys, output: terminal, terminal: true, prompt: "> " });
+  const dashboard = new Dashboard(lines, terminal, () => ["n1  leads"]);
+  keys.on("keypress", () => dashboard.wrapCursor());
+  dashboard.print("Killed n2.");
+  keys.emit("data", `${"#".repeat(length)}\r`);
+  dashboard.close();
+  expect(terminal.visibleLines.join("\n").trimEnd()).toBe("Killed n2.");
 });

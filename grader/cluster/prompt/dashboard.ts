@@ -54,6 +54,12 @@ export class Dashboard {
     );
   }
 
+  /** Call this after each key. If pasted text fills a row exactly, readline counts the cursor as on the next, without moving it there. */
+  wrapCursor(): void {
+    const { cursor, line } = this.#readline;
+    if (cursor === line.length && this.#readline.getCursorPos().cols === 0) this.#screen.write(" \r");
+  }
+
   /** Stops refreshing, and erases the dashboard and the prompt. */
   close(): void {
     clearInterval(this.#timer);

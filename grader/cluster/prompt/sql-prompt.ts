@@ -40,7 +40,7 @@ export class SqlPrompt {
   }
 
   formatStatus(): string[] {
-    if (this.isMidStatement) return ["End the statement with a semicolon, or discard it with \\r"];
+    if (this.isMidStatement) return ["End the statement with a semicolon, or discard it with Ctrl+C."];
     if (!this.#isInTransaction) return [];
     return [
       this.#connection
@@ -53,8 +53,7 @@ export class SqlPrompt {
   async accept(line: string, commandNames: readonly string[]): Promise<boolean> {
     const text = line.trim();
     if (text === "quit" || text === "help") return false;
-    if (text === "\\r") this.#unfinished = "";
-    else if (!this.isMidStatement && text.startsWith("\\")) {
+    if (!this.isMidStatement && text.startsWith("\\")) {
       const sql = expandBackslash(text);
       if (sql === text) throw new UsageError(`This prompt has no ${text}. Type help for a list of commands.`);
       await this.#run(sql);
@@ -64,6 +63,13 @@ export class SqlPrompt {
       for (const statement of statements) await this.#run(statement);
     } else return false;
     return true;
+  }
+
+  /** Drops the lines of an unfinished statement, and returns whether there were any. */
+  discardStatement(): boolean {
+    const { isMidStatement } = this;
+    this.#unfinished = "";
+    return isMidStatement;
   }
 
   close(): void {

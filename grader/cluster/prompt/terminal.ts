@@ -1,4 +1,5 @@
 import { createInterface, type Interface } from "node:readline";
+import { wrap } from "#support/wrap.ts";
 import { raiseSignal } from "../exit-with-parent.ts";
 import { Dashboard } from "./dashboard.ts";
 
@@ -8,6 +9,8 @@ export interface PromptSession {
   formatStatus(): readonly string[];
   /** Lists the words that could follow the start of a line. */
   listWords(before: string): readonly string[];
+  /** Drops the lines of an unfinished SQL statement, and returns whether there were any. */
+  discardStatement(): boolean;
   /** Returns false if the session should end. */
   execute(line: string): Promise<boolean>;
 }
@@ -36,8 +39,8 @@ export class PromptTerminal {
     this.#input.on("line", (line) => this.#noteArrival(line));
     // Start buffering input now, because piped commands arrive before the nodes are up.
     this.#lines = this.#input[Symbol.asyncIterator]();
-    // readline intercepts Ctrl+C, so forward it.
-    this.#input.on("SIGINT", () => raiseSignal("SIGINT"));
+    if (this.#input.terminal) process.stdin.on("keypress", () => this.#dashboard?.wrapCursor());
+    this.#input.on("SIGINT", () => this.#interrupt());
     this.#input.on("close", () => {
       this.#isClosed = true;
       this.#dashboard?.close();
@@ -46,8 +49,11 @@ export class PromptTerminal {
   }
 
   readonly print = (line: string): void => {
-    if (this.#dashboard) this.#dashboard.print(line);
-    else if (!this.#isAbandoned) console.log(line);
+    // The terminal itself would break a sentence within a word. A table or an echoed command stays as it is.
+    const isLongSentence = line.length > process.stdout.columns && /^\w.*$/.test(line);
+    const text = isLongSentence ? wrap(line, 0).join("\n") : line;
+    if (this.#dashboard) this.#dashboard.print(text);
+    else if (!this.#isAbandoned) console.log(text);
   };
 
   /** Executes one line at a time, until the session or the input ends. */
@@ -85,6 +91,18 @@ export class PromptTerminal {
     this.close();
   }
 
+  /** Handles Ctrl+C, which readline intercepts. As in psql, it first discards an unfinished statement. */
+  #interrupt(): void {
+    if (!this.#session?.discardStatement()) return raiseSignal("SIGINT");
+    this.#clearLine();
+    this.#dashboard?.redraw(this.#session.prompt);
+    this.print("Discarded the statement. To stop the cluster, press Ctrl+C again.");
+  }
+
+  #clearLine(): void {
+    for (const name of ["e", "u"]) this.#input.write(null, { ctrl: true, name });
+  }
+
   #noteArrival(line: string): void {
     this.#arrivalsMs.push(performance.now());
     if (!this.#pasteTimer && !line.startsWith("> ")) return;
@@ -92,8 +110,7 @@ export class PromptTerminal {
     this.#pasteTimer = setTimeout(() => {
       this.#pasteTimer = undefined;
       // A selection often lacks the last newline, which leaves a line of output at the prompt.
-      if (this.#input.terminal && !this.#isClosed && !this.#input.line.startsWith("> "))
-        this.#input.write(null, { ctrl: true, name: "u" });
+      if (this.#input.terminal && !this.#isClosed && !this.#input.line.startsWith("> ")) this.#clearLine();
     }, pasteGapMs).unref();
   }
 
