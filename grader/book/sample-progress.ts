@@ -3,15 +3,11 @@ import { ChapterCode, fingerprintPart } from "#engine/compiler/part-code.ts";
 import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
 import { listLayerSlugs } from "#engine/course/layers.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
-import { partNumbering } from "#engine/course/releases/renumbering.ts";
 
-/** Returns a script for tests that fills localStorage as if our solutions had earned these points, by part, in a terminal. */
+/** Returns a script for tests that fills localStorage as if our solutions had passed with these points, by part, in a terminal. */
 export function buildProgressScript(points: { readonly [part: string]: number }): string {
-  const entries: { [key: string]: string } = {
-    "points/page": JSON.stringify(points),
-    [`part-numbering-${partNumbering}`]: "[]",
-  };
-  const bases = Object.keys(points).map((part) => {
+  const entries: { [key: string]: string } = {};
+  for (const part of Object.keys(points)) {
     const slug = listChapters(projectRoot).find((name) => name.startsWith(part.slice(0, 2))) as string;
     const files: { [file: string]: string } = {};
     for (const chapter of [slug, ...listLayerSlugs(slug)])
@@ -20,8 +16,8 @@ export function buildProgressScript(points: { readonly [part: string]: number })
         entries[`work/${chapter}/${file}`] = JSON.stringify({ text });
       }
     const code = new ChapterCode(files, readPristineStubs(projectRoot, slug), slug);
-    return [part, { isStarted: true, code: fingerprintPart(code, part, []) }];
-  });
-  entries["points/code"] = JSON.stringify(Object.fromEntries(bases));
+    const result = { status: "passed", points: points[part], code: fingerprintPart(code, part, []) };
+    entries[`progress/results/${part}`] = JSON.stringify(result);
+  }
   return `Object.assign(localStorage, ${JSON.stringify(entries)})`;
 }

@@ -6,9 +6,9 @@ import { findPart, loadRubric, loadRubrics, readPathDefinition } from "#engine/c
 import { exercisePath, projectRoot, solutionPath, suitePath } from "#engine/course/paths.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
-import { ProgressStore } from "#engine/report/progress-store.ts";
+import { getPassedSteps } from "#engine/progress/part-state.ts";
+import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { readStepCode } from "#engine/variants/step-code.ts";
-import { readSkips } from "#engine/way-on/skip-store.ts";
 import { runProcess } from "#support/subprocess.ts";
 import { skipStep } from "./way-on.ts";
 
@@ -24,7 +24,8 @@ async function run(cwd: string, ...args: string[]): Promise<{ status: unknown; o
 
 /** Asks for the offer at a step, and accepts it. Grading our code after each step is left to the checks of the steps. */
 async function takeWayOn(root: string, part: PartRubric, step: number): Promise<void> {
-  new ProgressStore(root).moveToStep(part.part, step);
+  // An undo takes the learner to its step, without a grading.
+  await recordProgress(root, { type: "skip-undone", skip: { part: part.part, step, replaced: {} } });
   expect((await skipStep(root, part)).join(" ")).toContain("Nothing has changed yet");
   expect((await skipStep(root, part)).join(" ")).toMatch(/^Replaced /);
 }
@@ -84,10 +85,10 @@ test.each([
         expect.soft(status, output).toBe(0);
       }
       const { output } = await run(root, "grade", part);
-      expect.soft(new ProgressStore(root).getPassedSteps(part), output).toBeGreaterThanOrEqual(step);
+      expect.soft(getPassedSteps(readProgress(root), part), output).toBeGreaterThanOrEqual(step);
       expect((await run(root, "path")).output).toContain(`Skipped: ${part} (step ${step})`);
       expect((await run(root, "hint", part, "--undo")).status).toBe(0);
       expect(read()).toEqual(original);
-      expect(readSkips(root)).toEqual([]);
+      expect(readProgress(root).general.skips ?? []).toEqual([]);
     }),
 );

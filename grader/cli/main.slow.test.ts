@@ -5,10 +5,10 @@ import { findTarget } from "#engine/compiler/targets.ts";
 import { readBackups } from "#engine/course/backups/backup-store.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
 import { statePath } from "#engine/course/paths.ts";
+import type { PartSummary } from "#engine/progress/events.ts";
+import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { findFirstFailure } from "#engine/replay/failure-store.ts";
 import { readReport } from "#engine/report/json.ts";
-import type { PartSummary } from "#engine/report/part-summary.ts";
-import { ProgressStore } from "#engine/report/progress-store.ts";
 import { readJournals } from "#engine/runner/worker/journal-file.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { isAlive } from "#support/is-alive.ts";
@@ -115,7 +115,7 @@ test("an unfinished lesson shows its steps but saves its points, and its suspect
     return (await run(root, "grade", "90.1", ...flags)).output;
   };
   const hint = async () => (await run(root, "hint", "90.1")).output;
-  const readPoints = () => [readReport(root)?.points, new ProgressStore(root).listScores()[0]?.points];
+  const readPoints = () => [readReport(root)?.points, readProgress(root).results["90.1"]?.points];
   expect(await grade("a + b + 1", "--json", "mine.json")).toContain("of 3 steps");
   expect(readPoints()).toEqual([5, 5]);
   expect(await grade("[a, b][2]!.valueOf()")).toContain("0 of 3 steps");
@@ -172,7 +172,7 @@ test("a pass rechecks the earlier ones whose code has changed, which count until
   expect(await read("grade", "90.2")).toMatch(/✓ 90\.2.*✓ 90\.1 still passes.*2 of 2 parts.*✓90/);
 
   // The records of releases before 1.3 lack this field.
-  const store = statePath(root, "hints.json");
+  const store = statePath(root, "progress.json");
   const old = readFileSync(store, "utf8").replaceAll('"unwritten"', '"unknown"');
   writeFileSync(store, old);
   rmSync(statePath(root, "code-checks.json"));
@@ -239,14 +239,14 @@ test("hint and replay find the latest failure if they aren't given its name", as
   const root = copyFixture("latest-failure");
   const hint = async () => (await run(root, "hint")).output;
   const record = (part: string, status: PartSummary["status"]) =>
-    new ProgressStore(root).record([{ part, status, lead: {}, layers: undefined }]);
+    recordProgress(root, { type: "graded", summaries: [{ part, status }], timeMs: Date.now() });
   expect(await hint()).toMatch(/^90\.1 /);
-  record("90.1", "failed");
-  record("90.2", "in-progress");
+  await record("90.1", "failed");
+  await record("90.2", "in-progress");
   expect(await hint()).toMatch(/^90\.2 /);
-  record("90.1", "failed");
+  await record("90.1", "failed");
   expect(await hint()).toMatch(/^90\.1 /);
-  record("90.1", "passed");
+  await record("90.1", "passed");
   expect(await hint()).toMatch(/^90\.2 /);
   const failure = { seed: 0, runs: 1 };
   const byName = {

@@ -29,7 +29,7 @@ export async function main(
     returnToUserFolder(name);
     // An update must work in a broken workbook, and its dry run must change nothing.
     if (commands[name]?.audience === "learner" && name !== "update" && !process.env.WORKBOOK_STATELESS)
-      for (const line of wrapOutput(renumberWorkbook(chaptersRoot))) console.error(line);
+      for (const line of wrapOutput(await renumberWorkbook(chaptersRoot))) console.error(line);
     return await (await load(name)).command(args);
   } catch (error) {
     if (error instanceof HelpRequested) {

@@ -1,24 +1,21 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { parseArchivedProgress } from "#book/server/work-progress.ts";
 import { relabelTodos } from "#engine/compiler/transforms/relabel-todos.ts";
 import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
 import { exercisePath, projectRoot, statePath, suitePath } from "#engine/course/paths.ts";
 import { successorParts } from "#engine/course/releases/renumbering.ts";
-import { packWork, unpackWork } from "#engine/course/work-archive.ts";
+import { convertOldProgress } from "#engine/progress/old-formats.ts";
+import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { readFailures } from "#engine/replay/failure-store.ts";
-import { readPathSettings } from "#engine/report/learner-progress.ts";
-import { ProgressStore } from "#engine/report/progress-store.ts";
-import { readSkips } from "#engine/way-on/skip-store.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { renumberWorkbook } from "./renumber-workbook.ts";
 
 const oldParts = ["05.1", "12.1", "12.5"];
 const skips = oldParts.map((part) => ({ part, step: 1, replaced: { "a.ts": 7 } }));
-const listParts = (records: readonly { part: string }[]) => records.map(({ part }) => part);
+const listParts = (records: readonly { part: string }[] = []) => records.map(({ part }) => part);
 
-test("a workbook from 1.3 loses the results of changed parts once, and its code changes only in its labels", () => {
+test("a workbook from 1.3 loses the results of changed parts once, and its code changes only in its labels", async () => {
   const root = createTestFolder();
   const save = (file: string, value: object) => writeFileAtomic(statePath(root, file), JSON.stringify(value));
   writeFileAtomic(
@@ -33,15 +30,16 @@ test("a workbook from 1.3 loses the results of changed parts once, and its code 
   save("failures.json", { first: "12.5/test1-a", byName: { "12.5/test1-a": {}, "12.1/test1-b": {} } });
   save("skipped-steps.json", skips);
   save("path.json", { latest: "12.5" });
-  expect(renumberWorkbook(root).join()).toContain("grade it again for 05.1, 05.6, 12.6.");
-  expect(listParts(new ProgressStore(root).listScores())).toEqual(["12.1"]);
+  expect((await renumberWorkbook(root)).join()).toContain("grade it again for 05.1, 05.6, 12.6.");
+  expect(Object.keys(readProgress(root).results)).toEqual(["12.1"]);
   expect(readFailures(root)).toEqual({ leads: [], byName: { "12.1/test1-b": {} } });
 
-  save("hints.json", { "12.5": { status: "passed" } });
-  expect(renumberWorkbook(root)).toEqual([]);
-  expect(new ProgressStore(root).getStatus("12.5")).toBe("passed");
-  expect(listParts(readSkips(root))).toEqual(["05.1", "12.1", "12.6"]);
-  expect(readPathSettings(root).latest).toBe("12.6");
+  expect(readProgress(root).general.latest).toBe("12.6");
+
+  await recordProgress(root, { type: "graded", summaries: [{ part: "12.5", status: "passed" }], timeMs: 1 });
+  expect(await renumberWorkbook(root)).toEqual([]);
+  expect(readProgress(root).results["12.5"]?.status).toBe("passed");
+  expect(listParts(readProgress(root).general.skips)).toEqual(["05.1", "12.1", "12.6"]);
   expect(readFileSync(path)).toEqual(encode("12.6"));
 });
 
@@ -68,14 +66,13 @@ test("work on today's stubs is never relabeled", () => {
 
 test("only an archive from 1.3 loses the scores of changed parts", () => {
   const scores = oldParts.map((part) => ({ part, status: "passed", code: { files: [], fingerprint: 1 } }));
-  const old = parseArchivedProgress({ scores, skips });
-  expect([old.scores, old.skips].map(listParts)).toEqual([["12.1"], ["05.1", "12.1", "12.6"]]);
-  const archive = packWork({ files: new Map(), progress: { scores, skips } });
-  expect(parseArchivedProgress(unpackWork("work.zip", archive, []).progress)).toMatchObject({
-    scores,
-    skips,
-    notes: [],
-  });
+  const old = convertOldProgress({ scores, skips }).progress;
+  expect([Object.keys(old.results), listParts(old.general.skips)]).toEqual([
+    ["12.1"],
+    ["05.1", "12.1", "12.6"],
+  ]);
+  const { progress, notes } = convertOldProgress({ scores, skips, partNumbering: 2 });
+  expect([Object.keys(progress.results), progress.general.skips, notes]).toEqual([oldParts, skips, []]);
 });
 
 test("the changelog has every old and new number", () => {

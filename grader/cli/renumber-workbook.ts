@@ -11,24 +11,18 @@ import { toExercisePath } from "#engine/course/layers.ts";
 import { getChapterNumber } from "#engine/course/learning-path.ts";
 import { exercisePath, statePath } from "#engine/course/paths.ts";
 import {
-  formatRegradeNotice,
   isRenumbered,
-  listPartsToRegrade,
   omitRenumbered,
   partNumbering,
-  renumberPart,
-  renumberSkips,
   successorParts,
 } from "#engine/course/releases/renumbering.ts";
+import { readOldProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { getFailuresFile, readFailures } from "#engine/replay/failure-store.ts";
-import { readPathSettings, updatePathSettings } from "#engine/report/learner-progress.ts";
-import { ProgressStore } from "#engine/report/progress-store.ts";
-import { readSkips, writeSkips } from "#engine/way-on/skip-store.ts";
 import { displayPath, isFolder, writeFileAtomic } from "#support/files.ts";
 
 /** Corrects whatever has an old part number, and returns the lines that tell the learner so. */
-export function renumberWorkbook(root: string): string[] {
-  return [...relabelExercises(root), ...forgetOldResults(root)];
+export async function renumberWorkbook(root: string): Promise<string[]> {
+  return [...relabelExercises(root), ...(await forgetOldResults(root))];
 }
 
 function relabelExercises(root: string): string[] {
@@ -58,33 +52,21 @@ function readBytesAsText(path: string): string {
   }
 }
 
-function forgetOldResults(root: string): string[] {
+async function forgetOldResults(root: string): Promise<string[]> {
   const marker = statePath(root, `part-numbering-${partNumbering}`);
   if (existsSync(marker)) return [];
-  const store = new ProgressStore(root);
-  const scores = store.listScores().filter(({ part }) => isRenumbered(part));
-  for (const { part } of scores) store.forget(part);
   const failures = readFailures(root);
   if (failures) {
     const first = isRenumbered(failures.first ?? "") ? undefined : failures.first;
     const kept = { ...failures, first, leads: [], byName: omitRenumbered(failures.byName) };
     writeFileAtomic(getFailuresFile(root), JSON.stringify(kept));
   }
-  const skips = readSkips(root);
-  const { latest } = readPathSettings(root);
-  // Renumbering twice would be wrong, so an interruption must not leave a renumbered skip without the marker.
-  if (skips.length > 0)
-    writeSkips(
-      root,
-      skips.filter(({ part }) => !isRenumbered(part)),
-    );
+  const { notes } = readOldProgress(root);
+  // The old files are renumbered as they are converted, but only while there is no marker.
+  await recordProgress(root);
   writeFileAtomic(marker, "");
-  if (skips.length > 0) writeSkips(root, renumberSkips(skips));
-  if (latest) updatePathSettings(root, { latest: renumberPart(latest) });
-  const graded = scores.filter(({ status }) => status && status !== "not-started");
-  const ungraded = listPartsToRegrade(graded.map(({ part }) => part));
-  if (ungraded.length === 0) return [];
-  return [
-    `${formatRegradeNotice(ungraded)} \`npm run grade\` grades everything, and the course's changelog has the old and new numbers.`,
-  ];
+  return notes.map(
+    (note) =>
+      `${note} \`npm run grade\` grades everything, and the course's changelog has the old and new numbers.`,
+  );
 }

@@ -1,12 +1,11 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { addWorkProgress, readWorkProgress } from "#book/server/saved-progress.ts";
 import { readBackups } from "#engine/course/backups/backup-store.ts";
 import { findPart, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
-import { readSkips } from "#engine/way-on/skip-store.ts";
+import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { revealNextHint } from "./commands/hint.ts";
 import { skipStep, undoSkip } from "./way-on.ts";
 
@@ -33,10 +32,10 @@ test("a skip says first what it replaces, and its undo loses nothing", () =>
     expect(read()).toContain("return a + b;");
     await expect(skipStep(root, part)).rejects.toThrow("already have our code");
     writeFileSync(join(root, path), "// Later work.");
-    undoSkip(root, "90.1");
+    await undoSkip(root, "90.1");
     expect(read()).toBe(own);
     expect(readBackups(root, path).map(({ text }) => text)).toContain("// Later work.");
-    expect(() => undoSkip(root, "90.1")).toThrow("nothing to undo");
+    await expect(undoSkip(root, "90.1")).rejects.toThrow("nothing to undo");
   }));
 
 test("the last hint makes the offer, and an archive carries the skip without its backup", () =>
@@ -44,11 +43,11 @@ test("the last hint makes the offer, and an archive carries the skip without its
     const { part, readHints } = await setUp(root);
     expect(await readHints()).toMatch(/What is a sum.*\+ return a \+ b;.*replaces all of add\.ts/);
     await skipStep(root, part);
-    const progress = readWorkProgress(root);
+    const progress = readProgress(root);
     rmSync(join(root, ".workbook"), { recursive: true });
-    for (let i = 0; i < 2; i++) addWorkProgress(root, progress);
-    expect(readSkips(root)).toMatchObject([{ part: "90.1" }]);
-    expect(() => undoSkip(root, "90.1")).toThrow("Nothing was changed");
+    for (let i = 0; i < 2; i++) await recordProgress(root, { type: "imported", progress, currentParts: [] });
+    expect(readProgress(root).general.skips).toMatchObject([{ part: "90.1" }]);
+    await expect(undoSkip(root, "90.1")).rejects.toThrow("Nothing was changed");
   }));
 
 test("without the solutions, the last hint says whom to ask", () =>

@@ -10,12 +10,11 @@ import { toExercisePath } from "#engine/course/layers.ts";
 import { isCounted } from "#engine/course/learning-path.ts";
 import { exercisePath, solutionPath } from "#engine/course/paths.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
-import { listCheckedScores } from "#engine/report/learner-progress.ts";
-import { getPartState } from "#engine/report/part-state.ts";
-import { ProgressStore } from "#engine/report/progress-store.ts";
+import { listCheckedScores } from "#engine/progress/learner-progress.ts";
+import { getPartState, listSavedHints } from "#engine/progress/part-state.ts";
+import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { planSkip } from "#engine/way-on/plan-skip.ts";
 import { readChapterSteps } from "#engine/way-on/read-steps.ts";
-import { readSkips, writeSkips } from "#engine/way-on/skip-store.ts";
 import { createSkip, findLaterSkip, formatMissingBackup, formatStep } from "#engine/way-on/skipped-steps.ts";
 import { describeEdit, type EditLine } from "#engine/way-on/step-edit.ts";
 import { hashString } from "#lib/random";
@@ -36,7 +35,7 @@ async function prepareSkip(root: string, part: string, step: StepChoice) {
   );
   const score = listCheckedScores(root).find((each) => each.part === part);
   const isFailing = getPartState(score) === "started" && !score?.change;
-  const hasPassed = isCounted(getPartState(score)) && !new ProgressStore(root).hasMoved(part);
+  const hasPassed = isCounted(getPartState(score)) && readProgress(root).places[part]?.movedTo === undefined;
   const plan = planSkip(steps, { part, step, theirs, isFailing });
   return { slug, steps, theirs, hasPassed, ...plan };
 }
@@ -56,7 +55,7 @@ export async function showEdit(
     ...excerpts.flatMap(({ place, lines }) => [`    ${cyan(place)}`, ...lines.map(formatLine), ""]),
   ];
   if (skip.hasPassed) return diff;
-  new ProgressStore(root).noteOffer(part, skip.offer.join(" "));
+  await recordProgress(root, { type: "skip-offered", part, offer: skip.offer.join(" ") });
   const command =
     skip.texts.size > 0 ? `To do so: npm run hint ${part} -- --skip` : `Next: npm run grade ${part}`;
   return [...diff, ...wrap(skip.offer.join(" "), 4), `    ${command}`, ""];
@@ -74,7 +73,7 @@ function formatLine({ sign, text }: EditLine): string {
  */
 export async function skipStep(root: string, rubric: PartRubric): Promise<string[]> {
   const { part } = rubric;
-  const step = new ProgressStore(root).list(rubric).at(-1)?.edit?.skipped ?? "whole";
+  const step = listSavedHints(readProgress(root), rubric).at(-1)?.edit?.skipped ?? "whole";
   const skip = await prepareSkip(root, part, step);
   if (!skip) throw new UsageError(withheldEdit.text);
   const { slug, texts, theirs, steps } = skip;
@@ -83,18 +82,21 @@ export async function skipStep(root: string, rubric: PartRubric): Promise<string
     const reason = skip.hasPassed ? `${part} has passed, so there is nothing to skip.` : offer;
     throw new UsageError(`${reason} To grade it: npm run grade ${part}`);
   }
-  const store = new ProgressStore(root);
-  if (!store.noteOffer(part, offer))
+  if (readProgress(root).places[part]?.offer !== offer) {
+    await recordProgress(root, { type: "skip-offered", part, offer });
     return [
       ...wrap(offer, 0),
       "",
       `Nothing has changed yet. To go ahead, repeat: npm run hint ${part} -- --skip`,
     ];
+  }
   const name = formatStep({ part, step });
   const paths = new Map([...texts].map(([file, text]) => [toExercisePath(slug, file), text]));
   const folder = replaceFiles(root, paths, `before skipping ${name}`);
-  writeSkips(root, [...readSkips(root), createSkip({ part, step }, texts.keys(), theirs, steps.stubs)]);
-  store.moveToStep(part, step === "whole" ? step : step + 1);
+  await recordProgress(root, {
+    type: "skipped",
+    skip: createSkip({ part, step }, texts.keys(), theirs, steps.stubs),
+  });
   return [
     ...wrap(`Replaced ${joinWords([...texts.keys()])} with our code as it is after ${name}.`, 0),
     ...formatBackup(root, folder),
@@ -108,8 +110,8 @@ export async function skipStep(root: string, rubric: PartRubric): Promise<string
  *
  * @throws UsageError if there is no skip, a later one builds on it, or its backup is missing. Nothing then changes.
  */
-export function undoSkip(root: string, part: string): string[] {
-  const skips = readSkips(root);
+export async function undoSkip(root: string, part: string): Promise<string[]> {
+  const { skips = [] } = readProgress(root).general;
   const skip = skips.findLast((each) => each.part === part);
   if (!skip) throw new UsageError(`You haven't skipped a step of ${part}, so there is nothing to undo.`);
   const later = findLaterSkip(skips, skip);
@@ -128,11 +130,7 @@ export function undoSkip(root: string, part: string): string[] {
     return [path, content] as const;
   });
   const folder = replaceFiles(root, new Map(contents), "before the undo");
-  writeSkips(
-    root,
-    skips.filter((each) => each !== skip),
-  );
-  new ProgressStore(root).moveToStep(part, skip.step);
+  await recordProgress(root, { type: "skip-undone", skip });
   return [
     ...wrap(
       `Restored ${joinWords(Object.keys(skip.replaced))} to what you had before you skipped ${formatStep(skip)}.`,

@@ -1,8 +1,8 @@
 import { getSuiteMode } from "#engine/course/chapters.ts";
 import { exercisePath } from "#engine/course/paths.ts";
 import type { QuizQuestion } from "#engine/course/question.ts";
-import { listCheckedScores } from "#engine/report/learner-progress.ts";
-import { getPartState } from "#engine/report/part-state.ts";
+import { listCheckedScores } from "#engine/progress/learner-progress.ts";
+import { getPartState } from "#engine/progress/part-state.ts";
 import { Grader } from "#engine/runner/grader.ts";
 import { regenerateTask } from "./on-submission-task.ts";
 

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { chooseQuestions, nextReview, omitSkippedParts, type ReviewState } from "./spaced-repetition.ts";
+import { nextReview, type ReviewState } from "#engine/progress/reviews.ts";
+import { chooseQuestions, omitSkippedParts } from "./spaced-repetition.ts";
 
 test("the interval grows with each correct answer and resets after a wrong one", () => {
   let reviews: ReviewState | undefined;

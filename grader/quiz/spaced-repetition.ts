@@ -1,40 +1,8 @@
-/**
- * The review schedule of an answered question. The book's pages import this module too, so it must not depend on Node.
- */
-export interface ReviewState {
-  /** The number of consecutive correct answers. */
-  readonly right: number;
-  /** The day on which the question is due again, such as "2026-12-24". */
-  readonly due: string;
-}
-
-/** The number of days until the next review, after one, two or more consecutive correct answers. */
-const intervalDays = [1, 3, 7, 21, 60];
-
-/** Returns the new schedule of a question that was answered today. A wrong answer brings it back tomorrow. */
-export function nextReview(previous: ReviewState | undefined, isRight: boolean, today: string): ReviewState {
-  // Answering correctly before the due date only shows short-term recall, so it doesn't lengthen the interval.
-  if (isRight && previous && previous.due > today) return previous;
-  const right = isRight ? (previous?.right ?? 0) + 1 : 0;
-  return { right, due: addDays(today, intervalDays[Math.min(right, intervalDays.length) - 1] ?? 1) };
-}
-
+import type { ReviewState } from "#engine/progress/reviews.ts";
 /** Formats a date in the local time zone, such as "2026-12-21". */
 export function formatDay(date: Date): string {
   const [month, day] = [date.getMonth() + 1, date.getDate()].map((number) => String(number).padStart(2, "0"));
   return `${date.getFullYear()}-${month}-${day}`;
-}
-
-function addDays(day: string, count: number): string {
-  const date = new Date(`${day}T00:00:00Z`);
-  date.setUTCDate(date.getUTCDate() + count);
-  return date.toISOString().slice(0, 10);
-}
-
-/** Returns whether a parsed JSON value is a valid `ReviewState`. */
-export function isReviewState(value: unknown): value is ReviewState {
-  const { right, due } = (value ?? {}) as Partial<ReviewState>;
-  return Number.isInteger(right) && /^\d{4}-\d\d-\d\d$/.test(due ?? "");
 }
 
 interface QuestionRef {

@@ -7,11 +7,10 @@ import {
   type PartState,
   type PathDefinition,
   type PathReading,
-  type PathSettings,
 } from "#engine/course/learning-path.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import type { CoursePart } from "../pages/course.ts";
-import { readStoredJson, writeStored } from "./storage.ts";
+import { readProgress } from "./progress-store.ts";
 
 const readEmbedded = (id: string) =>
   JSON.parse(document.getElementById(id)?.textContent ?? "null") ?? undefined;
@@ -40,22 +39,9 @@ export const formatReading = ({ chapter, heading }: PathReading) =>
   `chapter ${getChapterNumber(chapter)}${heading ? `: ${heading}` : ""}`;
 
 /** Returns whether the quiz asks about a part that the reader hasn't started. */
-export const isQuizzed = (part: string) => isQuizzedPart(part, definition, readPathSettings().choice);
-
-/** Other tabs refresh their progress whenever a key with this prefix changes. */
-const settingsKey = "points/path";
-
-/** Returns the settings that this browser has. */
-export function readPathSettings(): PathSettings {
-  return readStoredJson(settingsKey) ?? {};
-}
-
-/** Changes some of the settings in this browser, and keeps the others. */
-export function savePathSettings(change: PathSettings): void {
-  writeStored(settingsKey, { ...readPathSettings(), ...change });
-}
+export const isQuizzed = (part: string) => isQuizzedPart(part, definition, readProgress().general.choice);
 
 /** Returns the path that the reader has chosen. */
 export function buildPath(getPartState?: (part: BookPart) => PartState): LearningPath<BookPart> {
-  return new LearningPath(allParts, definition, readPathSettings().choice, getPartState);
+  return new LearningPath(allParts, definition, readProgress().general.choice, getPartState);
 }

@@ -20,8 +20,3 @@ export function onFileSaved(listener: (file: string) => void): () => void {
   addEventListener("workbook:saved", handleEvent);
   return () => removeEventListener("workbook:saved", handleEvent);
 }
-
-/** Calls the listener whenever the terminal or a page has recorded a verdict or a skip, or chosen a path. */
-export function onReport(listener: (subject: "progress" | "path" | "skips") => void): void {
-  addEventListener("workbook:report", (event) => listener((event as CustomEvent).detail.subject));
-}

@@ -1,21 +1,26 @@
 import type { PathChoice } from "#engine/course/learning-path.ts";
+import { allParts } from "./course-path.ts";
 import { enableGlossaryPopups } from "./glossary-popups.ts";
-import { isLocalServer, onFileSaved, onReport } from "./local-api.ts";
 import { enableOfflineUse } from "./offline.ts";
 import { openEditor, restoreEditor } from "./open-editor.ts";
 import { enablePaging } from "./paging.ts";
 import { enablePredictBoxes } from "./predict.ts";
-import { recheckProgress, showProgress, syncPath, syncProgress } from "./progress.ts";
-import { puzzleKeyPrefix, showPuzzleProgress } from "./puzzle-progress.ts";
+import { recheckProgress, showProgress } from "./progress.ts";
+import { onProgress, openProgress, recordProgress } from "./progress-store.ts";
+import { showPuzzleProgress } from "./puzzle-progress.ts";
 import { showQuizProgress, startQuiz } from "./quiz.ts";
-import { loadReadingProgress, trackReading } from "./reading-progress.ts";
+import { showReadingProgress, trackReading } from "./reading-progress.ts";
 import { renumberStorage } from "./renumber-storage.ts";
 import { readShortcutKey } from "./shortcut-key.ts";
-import { syncSkips } from "./skips.ts";
 import { enableSteps } from "./steps.ts";
 import { writeStored } from "./storage.ts";
 
 renumberStorage();
+openProgress(allParts);
+for (const show of [showProgress, showPuzzleProgress, showQuizProgress, showReadingProgress]) {
+  show();
+  onProgress(show);
+}
 
 const root = document.documentElement;
 const find = <E extends Element>(selector: string) => document.querySelector<E>(selector) as E;
@@ -68,29 +73,13 @@ document.addEventListener("keydown", (event) => {
 const deck = document.querySelector<HTMLElement>("[data-deck]");
 if (!deck) enablePaging();
 enableGlossaryPopups();
-showProgress();
-addEventListener("storage", ({ key }) => key?.startsWith("points/") && showProgress());
 recheckProgress();
-addEventListener("storage", ({ key }) => key?.startsWith("work/") && recheckProgress());
-// A page that the Back button restores has missed the events in between.
-addEventListener("pageshow", ({ persisted }) => {
-  if (!persisted) return;
-  showProgress();
-  showPuzzleProgress();
-  if (isLocalServer) syncProgress();
-  else recheckProgress();
-});
-showPuzzleProgress();
-addEventListener("storage", ({ key }) => key?.startsWith(puzzleKeyPrefix) && showPuzzleProgress());
+addEventListener("storage", ({ key }) => /^(work|progress\/results)\//.test(key ?? "") && recheckProgress());
+addEventListener("pageshow", ({ persisted }) => persisted && recheckProgress());
 for (const input of document.querySelectorAll<HTMLInputElement>(".path-choice input"))
-  input.addEventListener("change", () => syncPath(input.value as PathChoice));
-if (isLocalServer) {
-  const sync = { progress: syncProgress, path: syncPath, skips: () => syncSkips().catch(console.warn) };
-  onReport((subject) => sync[subject]());
-  // An edit can take a pass away, and undoing it brings the pass back.
-  onFileSaved(() => syncProgress());
-  for (const fetchLatest of Object.values(sync)) fetchLatest();
-}
+  input.addEventListener("change", () =>
+    recordProgress({ type: "path-chosen", choice: input.value as PathChoice }),
+  );
 // Reading online must work even if the cache doesn't.
 const offlineSetup = enableOfflineUse().catch(console.warn);
 
@@ -118,7 +107,7 @@ const editorButton = document.querySelector<HTMLButtonElement>("#write");
 // While the editor is open, editor/layout.ts makes this button close it.
 editorButton?.addEventListener("click", () => openEditor());
 if (editorButton) restoreEditor();
-enableSteps(editorButton?.dataset.chapter ?? "", openEditor);
+enableSteps(openEditor);
 enablePredictBoxes(editorButton?.dataset.chapter ?? "");
 document.addEventListener("click", (event) => {
   const link = (event.target as Element).closest<HTMLElement>("a[data-editor]");
@@ -165,6 +154,4 @@ else {
   loadWhenNear("[data-trace]", async (element) => (await import("./runs.tsx")).mountTrace(element));
 }
 loadWhenNear(".quiz", startQuiz);
-showQuizProgress();
-loadReadingProgress().then(showProgress, console.warn);
 if (editorButton) trackReading(editorButton.dataset.chapter ?? "");

@@ -4,6 +4,7 @@
  * the editor, the style sheet hides the others.
  */
 import { findPagePart, listLessonPassages, listPassages, type PagePassage } from "./passages.ts";
+import { onProgress } from "./progress-store.ts";
 
 const pages = [...document.querySelectorAll<HTMLElement>(".page")];
 const showsAll = new URLSearchParams(location.search).has("all");
@@ -49,7 +50,7 @@ export function enablePaging(): void {
   });
   addEventListener("popstate", () => followHash(true));
   // The next page depends on the reader's path.
-  addEventListener("workbook:progress", updateArrows);
+  onProgress(updateArrows);
   followHash(false);
 }
 

@@ -1,14 +1,9 @@
 /* Shows the reader's path: their progress, their place on it, and the links that follow it. */
 
 import { formatPartRange, getChapterNumber, type LearningPath } from "#engine/course/learning-path.ts";
-import {
-  allParts,
-  type BookPart,
-  formatReading,
-  getPartUrl,
-  getReadingUrl,
-  readPathSettings,
-} from "./course-path.ts";
+import { findOpenStep } from "#engine/progress/part-state.ts";
+import { allParts, type BookPart, formatReading, getPartUrl, getReadingUrl } from "./course-path.ts";
+import { readProgress, readScore } from "./progress-store.ts";
 import { hasRead, hasReadCore } from "./reading-progress.ts";
 
 type BookPath = LearningPath<BookPart>;
@@ -19,7 +14,7 @@ const selectAll = <E extends Element = HTMLElement>(selector: string) => [
 
 /** Updates everything on the page that depends on the path. `isStarted` says whether the reader has worked on any part. */
 export function showPath(path: BookPath, isStarted: boolean): void {
-  const { latest } = readPathSettings();
+  const { latest } = readProgress().general;
   const next = path.findNext(latest);
   // A reading that the reader has skipped for a later one doesn't hold them back.
   const readings = path.listReadings(latest);
@@ -39,13 +34,14 @@ export function showPath(path: BookPath, isStarted: boolean): void {
   for (const list of selectAll(".path-stops"))
     list.replaceChildren(...(isStarted || !list.closest(".hero") ? createStops(path, current) : []));
   const button = document.querySelector<HTMLAnchorElement>("#begin");
-  if (!button || !isStarted) return;
+  const hasTyped = readProgress().places[latest ?? ""]?.editedStep !== undefined;
+  if (!button || !(isStarted || hasTyped)) return;
   if (reading) {
     button.textContent = `Continue with ${formatReading(reading)}`;
     button.href = getReadingUrl(reading);
   } else if (next) {
     button.textContent = `Continue with ${next.part} ${next.title}`;
-    button.href = getPartUrl(next);
+    button.href = getResumeUrl(next);
   } else if (path.kind === "assignment") {
     button.textContent = "All done. Review with the quizzes";
     button.href = `./${allParts[0]?.chapter}.html#quiz`;
@@ -53,6 +49,19 @@ export function showPath(path: BookPath, isStarted: boolean): void {
     button.textContent = "All done. Read the summary";
     button.href = "./summary.html";
   }
+}
+
+/** Returns the address of the step that the reader was on. They may have typed in a later one than they have graded. */
+function getResumeUrl(next: BookPart): string {
+  const { chapter, part, stepCount = 0 } = next;
+  const progress = readProgress();
+  const step = Math.min(
+    stepCount,
+    Math.max(findOpenStep(progress, part), progress.places[part]?.editedStep ?? 0),
+  );
+  return step > 1 && readScore(part)?.change !== "reset"
+    ? `./${chapter}.html#${part}-step-${step}`
+    : getPartUrl(next);
 }
 
 /** Creates a link to each chapter of the path, which says how many of its parts have passed, or whether it has been read. */

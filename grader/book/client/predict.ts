@@ -1,15 +1,11 @@
 import { markChoices } from "./answer-choices.ts";
-import { readStoredJson, writeStored } from "./storage.ts";
-
-/** The reader's answers in one chapter, keyed by question, so that editing the chapter can't move one to another box. */
-type Predictions = { [question: string]: string };
+import { onProgress, readProgress, recordProgress } from "./progress-store.ts";
 
 /** Makes the Predict boxes take an answer before they reveal theirs, and restores the answers given earlier. */
 export function enablePredictBoxes(chapter: string): void {
-  const key = `predictions/${chapter}`;
-  const saved = readStoredJson<Predictions>(key) ?? {};
   for (const box of document.querySelectorAll<HTMLElement>(".predict")) {
     const question = box.querySelector(".eyebrow + p")?.textContent?.replace(/\s+/g, " ") ?? "";
+    const id = `${chapter}/${question}`;
     const buttons = [...box.querySelectorAll<HTMLElement>(".answer-choices button")];
     const choices = buttons.map((button) => button.querySelector("span")?.textContent ?? "");
     const explanation = box.querySelector(".explanation") as HTMLElement;
@@ -27,9 +23,8 @@ export function enablePredictBoxes(chapter: string): void {
     };
     const submit = (answer: string) => {
       if (explanation.hasChildNodes()) return;
-      // Another tab may have saved answers since this one loaded.
-      writeStored(key, { ...readStoredJson<Predictions>(key), [question]: answer });
       reveal(answer);
+      recordProgress({ type: "predicted", id, answer });
       explanation.focus();
     };
     for (const [i, button] of buttons.entries())
@@ -38,8 +33,13 @@ export function enablePredictBoxes(chapter: string): void {
       event.preventDefault();
       submit(form.querySelector("textarea")?.value ?? "");
     });
-    const earlier = saved[question];
-    if (typeof earlier === "string" && (form || choices.includes(earlier))) reveal(earlier);
+    const restore = () => {
+      const earlier = readProgress().predictions[id];
+      if (earlier === undefined || explanation.hasChildNodes()) return;
+      if (form || choices.includes(earlier)) reveal(earlier);
+    };
+    restore();
+    onProgress(restore);
   }
 }
 

@@ -1,45 +1,18 @@
 import { codeQuestionLegend, type QuizQuestion } from "#engine/course/question.ts";
-import {
-  chooseQuestions,
-  countAnswers,
-  formatDay,
-  nextReview,
-  omitSkippedParts,
-  type ReviewState,
-} from "#quiz/spaced-repetition.ts";
+import { chooseQuestions, countAnswers, formatDay, omitSkippedParts } from "#quiz/spaced-repetition.ts";
 import { markChoices } from "./answer-choices.ts";
 import { isQuizzed } from "./course-path.ts";
-import { isLocalServer } from "./local-api.ts";
 import { readPartState } from "./progress.ts";
-import { readStoredJson, writeStored } from "./storage.ts";
-
-type Reviews = { [id: string]: ReviewState };
-
-/** Loads quiz progress. The local server shares it with `npm run quiz`; otherwise it is kept in localStorage. */
-async function loadReviews(): Promise<Reviews> {
-  if (isLocalServer) return await (await fetch("./quiz-progress.json")).json();
-  return readStoredJson("quiz-progress") ?? {};
-}
-
-async function recordAnswer(reviews: Reviews, id: string, isRight: boolean): Promise<void> {
-  reviews[id] = nextReview(reviews[id], isRight, formatDay(new Date()));
-  if (isLocalServer)
-    await fetch("./quiz-progress.json", { method: "POST", body: JSON.stringify({ id, isRight }) });
-  // Another tab or an import may have added reviews since these were loaded.
-  else writeStored("quiz-progress", { ...(await loadReviews()), [id]: reviews[id] });
-}
+import { readProgress, recordProgress } from "./progress-store.ts";
 
 /** Shows each chapter's quiz score in the table of contents. */
-export async function showQuizProgress(): Promise<void> {
-  const elements = document.querySelectorAll<HTMLElement>(".quiz-score[data-chapter]");
-  if (elements.length === 0) return;
-  const reviews = await loadReviews();
-  for (const element of elements) {
-    const { answered: asked, correct: foreseen } = countAnswers(
-      reviews,
+export function showQuizProgress(): void {
+  for (const element of document.querySelectorAll<HTMLElement>(".quiz-score[data-chapter]")) {
+    const { answered, correct } = countAnswers(
+      readProgress().quiz,
       (element.dataset.chapter ?? "").slice(0, 2),
     );
-    element.textContent = asked === 0 ? "" : `${foreseen} of ${asked} correct`;
+    element.textContent = answered === 0 ? "" : `${correct} of ${answered} correct`;
   }
 }
 
@@ -48,18 +21,17 @@ const roundLength = 5;
 /** Runs a chapter's quiz inside the element, in rounds, one question at a time. */
 export async function startQuiz(element: HTMLElement): Promise<void> {
   const chapter = element.dataset.chapter ?? "";
-  const [{ renderQuizText }, questions, reviews] = await Promise.all([
+  const [{ renderQuizText }, questions] = await Promise.all([
     import("./runs.tsx"),
     fetch(`./questions/${chapter}.json`).then((response) => response.json() as Promise<QuizQuestion[]>),
-    loadReviews(),
   ]);
   const box = element.appendChild(document.createElement("div"));
   box.tabIndex = -1;
   const isTaught = (part: string) => isQuizzed(part) || readPartState(part) !== "untouched";
   const chooseRound = () =>
     chooseQuestions(
-      omitSkippedParts(questions, reviews, isTaught),
-      reviews,
+      omitSkippedParts(questions, readProgress().quiz, isTaught),
+      readProgress().quiz,
       formatDay(new Date()),
       roundLength,
     );
@@ -81,7 +53,7 @@ export async function startQuiz(element: HTMLElement): Promise<void> {
     }
     const onAnswer = (isRight: boolean) => {
       if (isRight) rightCount++;
-      return recordAnswer(reviews, question.id, isRight);
+      recordProgress({ type: "quiz-answered", id: question.id, isRight, day: formatDay(new Date()) });
     };
     showQuestion(
       box,
@@ -105,7 +77,7 @@ function showQuestion(
   box: HTMLElement,
   question: QuizQuestion,
   renderText: typeof import("./runs.tsx").renderQuizText,
-  onAnswer: (isRight: boolean) => Promise<void>,
+  onAnswer: (isRight: boolean) => void,
   nextButton: HTMLElement,
 ): void {
   const choices = Object.assign(document.createElement("ol"), { className: "answer-choices" });

@@ -1,20 +1,16 @@
 import { recapHeading } from "#engine/course/core.ts";
 import type { ChapterCore, PathReading } from "#engine/course/learning-path.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
-import { markSectionRead, type ReadingProgress, type ReadSection } from "../server/reading-progress.ts";
 import { buildPath } from "./course-path.ts";
-import { isLocalServer } from "./local-api.ts";
-import { readStoredJson, writeStored } from "./storage.ts";
+import { readProgress, recordProgress } from "./progress-store.ts";
 
-const readLocalProgress = (): ReadingProgress => readStoredJson("reading") ?? {};
-
-/** What had been read when the page opened. Under `npm start`, it is empty until `loadReadingProgress` has resolved. */
-let reading = isLocalServer ? {} : readLocalProgress();
+const listReadSections = (chapter: string) =>
+  Object.entries(readProgress().reading).filter(([id]) => id.startsWith(`${chapter}/`));
 
 /** Returns whether the reader has reached the end of a reading. A chapter's opening counts once any of its sections does. */
 export function hasRead({ chapter, heading }: PathReading): boolean {
-  const sections = reading[chapter]?.read ?? [];
-  return heading ? sections.includes(slugifyHeading(heading)) : sections.length > 0;
+  if (!heading) return listReadSections(chapter).length > 0;
+  return `${chapter}/${slugifyHeading(heading)}` in readProgress().reading;
 }
 
 /** Returns whether the reader has reached the end of all the readings of a core, and of its recap. */
@@ -22,11 +18,6 @@ export function hasReadCore(core: ChapterCore | undefined): boolean {
   if (!core) return false;
   const headings = core.sections.flatMap((section) => ("heading" in section ? section.heading : []));
   return [...headings, recapHeading].every((heading) => hasRead({ chapter: core.chapter, heading }));
-}
-
-function saveSection(read: ReadSection): void {
-  if (isLocalServer) fetch("./reading.json", { method: "POST", body: JSON.stringify(read) });
-  else writeStored("reading", markSectionRead(readLocalProgress(), read));
 }
 
 /** A section's end must stay visible this long to count as read, so that scrolling past it doesn't. */
@@ -45,7 +36,11 @@ export function trackReading(chapter: string): void {
       setTimeout(() => {
         if (!visible.delete(target)) return;
         observer.unobserve(target);
-        saveSection({ chapter, section: ends.get(target) ?? "", of: headings.length });
+        recordProgress({
+          type: "section-read",
+          id: `${chapter}/${ends.get(target)}`,
+          sectionCount: headings.length,
+        });
       }, minVisibleMs);
     }
   });
@@ -60,13 +55,13 @@ function findSectionEnd(heading: Element): Element {
   return end;
 }
 
-/** Finds out what has been read, and shows that for each chapter on the cover. */
-export async function loadReadingProgress(): Promise<void> {
-  if (isLocalServer) reading = await (await fetch("./reading.json")).json();
+/** Shows how much of each chapter has been read, on the cover. */
+export function showReadingProgress(): void {
   const path = buildPath();
   for (const element of document.querySelectorAll<HTMLElement>(".read[data-chapter]")) {
     const { chapter = "" } = element.dataset;
-    const { read, of } = reading[chapter] ?? { read: [], of: 0 };
+    const read = listReadSections(chapter);
+    const of = Math.min(...read.map(([, sectionCount]) => sectionCount));
     if (read.length === 0) continue;
     const isPastCore = path.kind !== "whole" && hasReadCore(path.findCore(chapter.slice(0, 2)));
     const extent = isPastCore ? "read up to the recap" : `${read.length} of ${of} sections read`;

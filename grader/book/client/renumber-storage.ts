@@ -8,6 +8,7 @@ import {
   successorParts,
 } from "#engine/course/releases/renumbering.ts";
 import { parseSkips } from "#engine/way-on/skipped-steps.ts";
+import { readProgress } from "./progress-store.ts";
 import { readStoredJson, removeStored, writeStored } from "./storage.ts";
 
 /** Marks storage that has the current numbers. It holds a list of the parts whose scores were dropped. */
@@ -37,7 +38,7 @@ function rewrite(key: string, change: (value: Record<string, unknown>) => object
 
 /** Lists the parts of a chapter whose scores were dropped, and that haven't been graded since. */
 export function listUngradedParts(slug: string): string[] {
-  const graded = readStoredJson("points/code") ?? {};
+  const graded = readProgress().results;
   const dropped = Object.values(readStoredJson(numberingKey) ?? []).map(String);
   return dropped.filter((part) => slug.startsWith(part.slice(0, 2)) && !(part in graded));
 }

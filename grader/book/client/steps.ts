@@ -1,8 +1,8 @@
 /* Runs the ticks and the buttons that pages/steps.tsx puts into a lesson. */
 import type { StepMentions } from "../editor/step-place.ts";
 import type { EditorTarget } from "./editor-target.ts";
-import { countSteps } from "./progress.ts";
-import { isStepSkipped } from "./skips.ts";
+import { countSteps, isStepSkipped } from "./progress.ts";
+import { onProgress } from "./progress-store.ts";
 
 const labels = {
   passed: "Passed",
@@ -17,9 +17,9 @@ export function findStepAnchor(part: string, number: number): string | undefined
 }
 
 /** Shows the ticks, keeps them up to date, and makes the buttons work. */
-export function enableSteps(chapter: string, openEditor: (target: EditorTarget) => void): void {
+export function enableSteps(openEditor: (target: EditorTarget) => void): void {
   const showTicks = () => {
-    for (const step of document.querySelectorAll<HTMLElement>(".lesson-step")) showTick(chapter, step);
+    for (const step of document.querySelectorAll<HTMLElement>(".lesson-step")) showTick(step);
   };
   for (const step of document.querySelectorAll<HTMLElement>(".lesson-step")) {
     addIndicator(step);
@@ -27,7 +27,7 @@ export function enableSteps(chapter: string, openEditor: (target: EditorTarget) 
     step.querySelector(".edit-step")?.addEventListener("click", () => openEditor({ origin: step }));
   }
   showTicks();
-  addEventListener("workbook:progress", showTicks);
+  onProgress(showTicks);
   addEventListener("beforeprint", unfoldForPrinting);
 }
 
@@ -57,11 +57,11 @@ function listStepElements(part: string): HTMLElement[] {
   return [...document.querySelectorAll<HTMLElement>(`.lesson-step[data-step-of="${part}"]`)];
 }
 
-function showTick(chapter: string, step: HTMLElement): void {
+function showTick(step: HTMLElement): void {
   const part = step.dataset.stepOf ?? "";
   const steps = listStepElements(part);
   const index = steps.indexOf(step);
-  const { reached, confirmed } = countSteps(chapter, part, steps.length);
+  const { reached, confirmed } = countSteps(part, steps.length);
   const earlierState = index < confirmed ? "passed" : "changed";
   const state = index < reached ? earlierState : index === reached ? "current" : "ahead";
   // It opens only as the step passes, so that the reader can fold it again.

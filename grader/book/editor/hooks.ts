@@ -2,20 +2,22 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { findCodePass, selectPassedFiles } from "#engine/course/backups/passed-code.ts";
 import { getFileLayer, toExercisePath } from "#engine/course/layers.ts";
 import { listStepHeadings, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
+import type { PartSummary } from "#engine/progress/events.ts";
 import type { PassingRun } from "#engine/replay/passing-run.ts";
-import { type PartSummary, summarizePart } from "#engine/report/part-summary.ts";
+import { summarizePart } from "#engine/report/part-summary.ts";
 import type { PartVerdict } from "#engine/runner/score.ts";
 import type { PartProgress } from "#engine/session/grading-session.ts";
 import { getLastingText, type RecheckResult } from "#engine/session/recheck-step.ts";
-import { countSteps, recordProgress } from "../client/progress.ts";
-import { readPassedSteps, savePassedSteps } from "../client/step-progress.ts";
+import { countSteps } from "../client/progress.ts";
+import { recordProgress } from "../client/progress-store.ts";
 import { CodeEditor } from "./code-mirror.ts";
 import { warmUp } from "./grading/browser-workers.ts";
 import { rememberLayerPart } from "./grading/chapters.ts";
-import { fingerprintParts } from "./grading/graded-code.ts";
+import { fingerprintParts, recordGrading } from "./grading/graded-code.ts";
 import type { GradingState } from "./grading/request.ts";
 import { grade, stopGrading } from "./grading/runner.ts";
 import {
+  isSuperseded,
   loadVerdict,
   readBlockingTest,
   rememberBlockingTest,
@@ -39,6 +41,8 @@ export interface GradingFailure {
   retry(): void;
 }
 
+const idle = { kind: "idle" } as const;
+
 /** Returns the state of grading, the last grading's failure, if any, and the functions that change them. */
 export function useGrading(
   workspace: WorkspaceFiles,
@@ -55,14 +59,15 @@ export function useGrading(
   const gradeParts = async (parts: readonly PartRubric[], current = parts[0] as PartRubric) => {
     const texts = snapshotCode(workspace);
     const source = workspace.toSource();
-    setState({ kind: "running", texts, parts: [] });
+    const timeMs = Date.now();
+    setState({ kind: "running", texts, timeMs, parts: [] });
     setFailure(undefined);
     setRecheck(undefined);
     const blockingTest = readBlockingTest([current, ...parts]);
     const savedSteps = countSavedSteps(rubric);
     setStepsBefore(savedSteps);
     const savePass = createPassSaver(workspace, rubric, texts, savedSteps);
-    const record = createRecorder(fingerprintParts(workspace, parts), savePass);
+    const record = createRecorder(fingerprintParts(workspace, parts), timeMs, savePass);
     let progress = parts.map((part): PartProgress => ({ rubric: part, outcomes: new Map() }));
     onStart(parts);
     const result = await grade({
@@ -77,17 +82,17 @@ export function useGrading(
       onProgress: (latest) => {
         progress = progress.map((old) => (old.rubric.part === latest.rubric.part ? latest : old));
         record(progress.flatMap(({ verdict }) => verdict ?? []));
-        setState({ kind: "running", texts, parts: progress });
+        setState({ kind: "running", texts, timeMs, parts: progress });
       },
       onResult: (result) => {
         record(result.verdict.parts);
         rememberFailures(result);
-        const done = { kind: "done", result, texts, isFinal: false } as const;
+        const done = { kind: "done", result, texts, timeMs, isFinal: false } as const;
         setState((current) => (current.kind === "done" ? { ...current, ...done } : done));
       },
       onFailure: (message) => {
         setFailure({ message, retry: () => gradeParts(parts, current) });
-        setState((current) => (current.kind === "done" ? current : { kind: "idle" }));
+        setState((current) => (current.kind === "done" ? current : idle));
       },
     });
     if (!result) return;
@@ -104,7 +109,8 @@ export function useGrading(
     stopGrading();
     setState((old) => (old.kind === "running" ? { ...old, isStopped: true } : old));
   };
-  return { grading: state, failure, recheck, stepsBefore, gradeParts, stop, addPassingRun };
+  const grading: GradingState = isSuperseded(state) ? idle : state;
+  return { grading, failure, recheck, stepsBefore, gradeParts, stop, addPassingRun };
 }
 
 function withPassingRun(state: GradingState, part: string, run: PassingRun | null): GradingState {
@@ -112,9 +118,9 @@ function withPassingRun(state: GradingState, part: string, run: PassingRun | nul
 }
 
 /** Returns the number of each part's steps that have passed. */
-function countSavedSteps({ chapter, parts }: Rubric): { readonly [part: string]: number } {
+function countSavedSteps({ parts }: Rubric): { readonly [part: string]: number } {
   return Object.fromEntries(
-    parts.map((part) => [part.part, countSteps(chapter, part.part, listStepHeadings(part).length).reached]),
+    parts.map((part) => [part.part, countSteps(part.part, listStepHeadings(part).length).reached]),
   );
 }
 
@@ -142,14 +148,14 @@ function createPassSaver(
 function recordRecheck(result: RecheckResult, savePass: PassSaver): string | undefined {
   const { part, passedStep = 0 } = result;
   savePass({ part, status: "in-progress", passedSteps: passedStep });
-  // A grading in the terminal may have gone further since.
-  if (passedStep > (readPassedSteps(part) ?? 0)) savePassedSteps([{ part, passedSteps: passedStep }]);
+  if (passedStep > 0) recordProgress({ type: "step-passed", part, step: passedStep });
   return getLastingText(result);
 }
 
 /** Returns a function that saves whatever is new in some verdicts. It doesn't wait for the run to end, since it may be stopped. */
 function createRecorder(
   fingerprints: ReturnType<typeof fingerprintParts>,
+  timeMs: number,
   savePass: PassSaver,
 ): (verdicts: readonly PartVerdict[]) => Promise<void> {
   const recorded = new Set<string>();
@@ -161,7 +167,7 @@ function createRecorder(
       .filter((summary) => !recorded.has(JSON.stringify(summary)));
     for (const summary of summaries) recorded.add(JSON.stringify(summary));
     summaries.forEach(savePass);
-    if (summaries.length > 0) recordProgress(summaries);
+    if (summaries.length > 0) recordGrading({ type: "graded", summaries, timeMs });
   };
 }
 
@@ -186,6 +192,7 @@ export function useCodeEditor(
   navigation: EditorNavigation,
   language: LanguageClient,
   onSubmit: (wholeChapter: boolean) => void,
+  onEdit: () => void,
 ) {
   const container = useRef<HTMLDivElement>(null);
   const editor = useRef<CodeEditor>(undefined);
@@ -193,8 +200,8 @@ export function useCodeEditor(
   const [, setVersion] = useState(0);
   const rerender = () => setVersion((version) => version + 1);
   // The listeners below are registered once, so they read the current arguments through a ref.
-  const latest = useRef({ navigation, onSubmit });
-  latest.current = { navigation, onSubmit };
+  const latest = useRef({ navigation, onSubmit, onEdit });
+  latest.current = { navigation, onSubmit, onEdit };
 
   const showOpenFile = () => {
     const { place, references } = latest.current.navigation;
@@ -209,6 +216,7 @@ export function useCodeEditor(
   };
   useEffect(() => {
     const onChange = (name: string, text: string) => {
+      if (workspace.files.includes(name) && text !== workspace.text(name)) latest.current.onEdit();
       if (workspace.files.includes(name)) workspace.write(name, text);
       // Any edit can change whether the results are stale.
       rerender();

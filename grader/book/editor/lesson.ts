@@ -1,9 +1,12 @@
 /* Ties the workbench to the text. The lesson that is shown decides what is graded, and where the code opens. */
+
+import { isCounted } from "#engine/course/learning-path.ts";
 import { listPartFiles, listStepHeadings, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
 import type { EditorTarget } from "../client/editor-target.ts";
 import { getOpenPassage, turnTo } from "../client/paging.ts";
 import { findPagePart } from "../client/passages.ts";
-import { countSteps, hasFullMarks } from "../client/progress.ts";
+import { countSteps, hasFullMarks, readPartState } from "../client/progress.ts";
+import { readProgress, recordProgress } from "../client/progress-store.ts";
 import { findStepAnchor, listStepMentions } from "../client/steps.ts";
 import { findBlockInView, findPartHeading, openWorkbench } from "./layout.ts";
 import type { EditorPlace } from "./navigation.ts";
@@ -24,13 +27,20 @@ export function findShownLesson(rubric: Rubric): ShownLesson | undefined {
   return part && { part, step: passage?.step };
 }
 
+/** Notes where the reader is typing, so that Continue leads back there. Tidying a part that has passed doesn't count. */
+export function recordEdit({ part: { part }, step = 1 }: ShownLesson): void {
+  const { general, places } = readProgress();
+  const isKnown = general.latest === part && places[part]?.editedStep === step;
+  if (!isKnown && !isCounted(readPartState(part))) recordProgress({ type: "step-edited", part, step });
+}
+
 /** Lists the files in which a part has work to do. */
 export function listLessonFiles(part: PartRubric): string[] {
   return [...new Set([...listPartFiles(part), ...(part.todos ?? []).map(({ file }) => file)])];
 }
 
 /** Opens the workbench next to the passage that is being read or, failing that, the step that the reader has reached. */
-export function openBesideLesson({ chapter, parts }: Rubric, target: EditorTarget): void {
+export function openBesideLesson({ parts }: Rubric, target: EditorTarget): void {
   const origin = target.origin ?? findBlockInView() ?? getOpenPassage()?.blocks[0];
   const partInView = findPagePart(origin?.closest(".page"));
   // The link at the end of a page stands for its whole part.
@@ -45,9 +55,9 @@ export function openBesideLesson({ chapter, parts }: Rubric, target: EditorTarge
     (each) => each.part === (target.part ?? partInView ?? linkedPart) || each.file === target.file,
   );
   const candidates = named.length > 0 ? named : parts;
-  const part = candidates.find((each) => !hasFullMarks(chapter, each.part)) ?? (candidates[0] as PartRubric);
+  const part = candidates.find((each) => !hasFullMarks(each.part)) ?? (candidates[0] as PartRubric);
   const stepCount = listStepHeadings(part).length;
-  const step = Math.min(stepCount, countSteps(chapter, part.part, stepCount).reached + 1);
+  const step = Math.min(stepCount, countSteps(part.part, stepCount).reached + 1);
   const heading =
     step > 1 ? document.getElementById(findStepAnchor(part.part, step) ?? "") : findPartHeading(part.part);
   turnTo(heading);

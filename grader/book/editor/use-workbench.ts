@@ -9,7 +9,7 @@ import { countSteps, hasFullMarks } from "../client/progress.ts";
 import { useScoreCheck } from "./grading/graded-code.ts";
 import { protocolFile, useCodeEditor, useGrading, useLanguageClient } from "./hooks.ts";
 import { hasRoomForBoth, onTextLink } from "./layout.ts";
-import { findLessonPlace, findShownLesson, type ShownLesson } from "./lesson.ts";
+import { findLessonPlace, findShownLesson, recordEdit, type ShownLesson } from "./lesson.ts";
 import { useNavigation } from "./navigation.ts";
 import { listTestDiagnostics } from "./results/results-pane.tsx";
 import { useSelection, type VerdictSelection } from "./selection.ts";
@@ -45,13 +45,13 @@ export function useWorkbench(props: WorkbenchProps) {
   const { grading } = graded;
   const isOutdated = useScoreCheck(workspace, grading);
   const selection = useSelection(lesson, grading);
-  const pass = findPass(rubric, selection, graded);
+  const pass = findPass(selection, graded);
 
   const submit = (wholeChapter: boolean) => {
     if (wholeChapter) showPanel("tests");
     graded.gradeParts(wholeChapter ? rubric.parts : [lesson.part], lesson.part);
   };
-  const codeEditor = useCodeEditor(workspace, navigation, language, submit);
+  const codeEditor = useCodeEditor(workspace, navigation, language, submit, () => recordEdit(lesson));
   const failure =
     grading.kind === "done" && !pass
       ? { cause: selection.test?.outcome.cause, texts: grading.texts }
@@ -122,16 +122,15 @@ function useLesson({ workspace, rubric, target }: WorkbenchProps, uncoverText: (
  * The next step is expected to fail then, so its failure waits until the reader turns to it.
  */
 function findPass(
-  { chapter }: Rubric,
   { part, step = Infinity, verdict, isChosen }: VerdictSelection,
   { grading, stepsBefore }: ReturnType<typeof useGrading>,
 ): "part" | number | undefined {
   const stepCount = listStepHeadings(part).length;
-  const { reached, confirmed } = countSteps(chapter, part.part, stepCount);
+  const { reached, confirmed } = countSteps(part.part, stepCount);
   // A grading starts with the step that failed last time, and saves its pass long before there is a verdict.
   if (!verdict && grading.kind === "running")
     return reached > (stepsBefore[part.part] ?? reached) && step <= reached ? reached : undefined;
-  if (verdict ? verdict.status === "passed" : hasFullMarks(chapter, part.part)) return "part";
+  if (verdict ? verdict.status === "passed" : hasFullMarks(part.part)) return "part";
   const passed = verdict ? (countPassedSteps(verdict) ?? 0) : confirmed;
   const hasRegressed = passed < (stepsBefore[part.part] ?? 0);
   return step <= passed && passed < stepCount && !isChosen && !hasRegressed ? passed : undefined;

@@ -47,7 +47,7 @@ function formatStep(html: string, part: string): string {
   if (number === undefined) return html;
   const renderHeading = (heading: string) =>
     renderToString(
-      <div class="lesson-step" data-step-of={part}>
+      <div class="lesson-step" data-step-of={part} id={`${part}-step-${number}`}>
         <span class="step-tick" role="img" aria-label="Not reached" />
         <RawHtml html={heading} />
         <button type="button" class="edit-step" aria-label={`Edit the code of step ${number}`}>

@@ -11,12 +11,13 @@ import type { PuzzlePosition } from "#puzzles/play-compiled.ts";
 import { isCheckable, type Puzzle } from "#puzzles/puzzle.ts";
 import { PuzzleGame } from "#puzzles/puzzle-game.ts";
 import { hasOurCode } from "../client/local-api.ts";
-import { findNextPuzzle, readPuzzleProgress, recordPuzzleProgress } from "../client/puzzle-progress.ts";
+import { findNextPuzzle, readPuzzleProgress } from "../client/puzzle-progress.ts";
 import { RetryNotice } from "../client/retry-notice.tsx";
 import type { Figure } from "../figures/frame.tsx";
 import { OurRepair } from "./our-repair.tsx";
 import { useReveal } from "./use-reveal.ts";
 import "../figures/puzzle.css";
+import { readProgress, recordProgress } from "../client/progress-store.ts";
 import { CodePane } from "./code-pane.tsx";
 import { importPuzzle } from "./puzzle-modules.ts";
 import { RepairPane } from "./repair-pane.tsx";
@@ -64,7 +65,12 @@ function usePuzzle(props: PuzzleCardProps) {
   /** Whether the moves are those of `showSolution`, which don't count as a win. */
   const isShown = useRef(false);
   useEffect(
-    () => void (isWon && !isShown.current && recordPuzzleProgress(figure, { fewestMoves: moves.length })),
+    () =>
+      void (
+        isWon &&
+        !isShown.current &&
+        recordProgress({ type: "puzzle-won", id: figure, moves: moves.length })
+      ),
     [game.position],
   );
   const hasWon = isWon || readPuzzleProgress(figure).fewestMoves !== undefined;
@@ -198,9 +204,12 @@ function Controls(props: PartProps) {
   );
 }
 
-function AttackControls({ puzzle, model: { game, playback } }: PartProps) {
+const isRevealed = (id: string, key: string) => readProgress().hints[id]?.includes(key) ?? false;
+const revealHint = (id: string, key: string) => recordProgress({ type: "hint-revealed", id, key });
+
+function AttackControls({ puzzle, figure, model: { game, playback } }: PartProps) {
   const { moves, forced = [] } = game.position;
-  const [hintCount, setHintCount] = useState(0);
+  const hintCount = puzzle.hints.filter((_, i) => isRevealed(figure, `attack ${i + 1}`)).length;
   const playForced = (button: HTMLElement) => {
     if (game.isMoving) return;
     // The button is about to disappear, and the focus would go back to the start of the page.
@@ -212,7 +221,7 @@ function AttackControls({ puzzle, model: { game, playback } }: PartProps) {
       <button
         type="button"
         disabled={hintCount === puzzle.hints.length}
-        onClick={() => setHintCount(hintCount + 1)}
+        onClick={() => revealHint(figure, `attack ${hintCount + 1}`)}
       >
         Hint
       </button>
@@ -235,12 +244,13 @@ function Hints({ text }: { readonly text: string }) {
 }
 
 function RepairControls({
+  figure,
   puzzle: { repairHint = "" },
   model: { repair, showsOurs, toggleOurs },
 }: PartProps) {
   const { check, isEdited, canUndoReset } = repair;
   const isRunning = check?.state === "running";
-  const [isHinted, setHinted] = useState(false);
+  const isHinted = isRevealed(figure, "repair");
   const holds = check?.state === "done" && check.verdict.outcome === "holds";
   const needsNoHint = isHinted || holds || repairHint === "";
   return (
@@ -250,7 +260,7 @@ function RepairControls({
           {showsOurs ? "Hide our repair" : "Our repair"}
         </button>
       ) : (
-        <button type="button" disabled={needsNoHint} onClick={() => setHinted(true)}>
+        <button type="button" disabled={needsNoHint} onClick={() => revealHint(figure, "repair")}>
           Hint
         </button>
       )}

@@ -5,8 +5,7 @@ import type { SearchProgress } from "#lib/explore";
 import { formatMoves } from "#lib/harness";
 import type { RepairVerdict } from "#puzzles/check-repair.ts";
 import { stageSeed } from "#puzzles/puzzle-game.ts";
-import { recordPuzzleProgress } from "../client/puzzle-progress.ts";
-import { readStored, removeStored, writeBounded, writeStored } from "../client/storage.ts";
+import { onProgress, readProgress, recordProgress } from "../client/progress-store.ts";
 import type { FigureProps } from "../figures/frame.tsx";
 import { PuzzleClient } from "./puzzle-client.ts";
 import type { PlaybackModel } from "./use-playback.ts";
@@ -26,32 +25,26 @@ export type RepairCheck = { readonly text: string } & (
 );
 
 /** Saves the reader's code at every change, and follows other tabs, so that none of them overwrites newer work. */
-function useSavedText({ figure, original }: PuzzleSource) {
-  const key = `puzzle-code/${figure}`;
-  const backupKey = `${key}/before-reset`;
-  const read = () => readStored(key) ?? original;
-  const [text, setText] = useState(read);
+function useSavedText({ figure: id, original }: PuzzleSource) {
+  const [, setShown] = useState("");
   const [isSaved, setSaved] = useState(true);
-  useEffect(() => {
-    const follow = (event: StorageEvent) => event.key === key && setText(read());
-    addEventListener("storage", follow);
-    return () => removeEventListener("storage", follow);
-  }, []);
-  const edit = (next: string) => {
-    setText(next);
-    // Without an entry, the reader gets the code of the book's latest edition.
-    if (next === original) removeStored(key);
-    setSaved(next === original || writeStored(key, next));
+  useLayoutEffect(
+    () =>
+      onProgress(() => {
+        const { repairs, puzzles, hints } = readProgress();
+        setShown(JSON.stringify([repairs[id], puzzles[id], hints[id]]));
+      }),
+    [],
+  );
+  const { text = original, beforeReset } = readProgress().repairs[id] ?? {};
+  const edit = (next: string, backup = beforeReset) => {
+    const repair = { text: next === original ? undefined : next, beforeReset: backup, timeMs: Date.now() };
+    setSaved(recordProgress({ type: "repair-edited", id, repair }));
   };
-  const backup = text === original ? readStored(backupKey) : undefined;
+  const canUndoReset = text === original && beforeReset !== undefined;
   /** Restores the puzzle's code or, if that is what the editor has, the code from before the last reset. */
-  const toggleReset = () => {
-    const isBackedUp = text === original || writeStored(backupKey, text);
-    if (!isBackedUp && !confirm("Your browser can't store a backup of your repair. Reset the code anyway?"))
-      return;
-    edit(backup ?? original);
-  };
-  return { text, isSaved, edit, toggleReset, canUndoReset: backup !== undefined };
+  const toggleReset = () => (canUndoReset ? edit(beforeReset) : edit(original, text));
+  return { text, isSaved, edit, toggleReset, canUndoReset };
 }
 
 /** Keeps the reader's code, and checks it on request. That has its own worker, so the stage stays playable meanwhile. */
@@ -68,10 +61,9 @@ export function useRepair(source: PuzzleSource, game: PositionModel, playback: P
   };
   /** The code of the latest check, as the stage got it. An attack from the check is played on a copy. */
   const loaded = useRef<LoadedRepair | undefined>(undefined);
-  const attackKey = `puzzle-attack/${figure}`;
-  const conclude = (text: string, verdict: RepairVerdict) => {
+  const conclude = (text: string, verdict: RepairVerdict, attack?: string) => {
     setCheck({ text, state: "done", verdict });
-    recordPuzzleProgress(figure, { isRepaired: verdict.outcome === "holds" });
+    recordProgress({ type: "repair-checked", id: figure, attack, isRepaired: verdict.outcome === "holds" });
   };
   // The reader may find an attack that the check misses. It overrules the verdict, and later checks try it first.
   useLayoutEffect(() => {
@@ -81,12 +73,11 @@ export function useRepair(source: PuzzleSource, game: PositionModel, playback: P
     // Code that fails on starting is for the check to report.
     if (moves.length === 0) return;
     stop();
-    writeBounded(attackKey, formatMoves(moves));
     const message = `${problem} You found this attack yourself, and the next check will try it too.`;
-    conclude(check.text, { outcome: error === undefined ? "beaten" : "failed", message });
+    conclude(check.text, { outcome: error === undefined ? "beaten" : "failed", message }, formatMoves(moves));
   }, [game.position]);
   const start = () => {
-    const knownAttack = readStored(attackKey);
+    const knownAttack = readProgress().puzzles[figure]?.attack;
     loaded.current = undefined;
     const { text } = saved;
     stop();

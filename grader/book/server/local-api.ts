@@ -7,35 +7,37 @@ import type { Overlay } from "#engine/compiler/overlay.ts";
 import { readBackups, writeBackup, writePassedFile } from "#engine/course/backups/backup-store.ts";
 import { parsePassName } from "#engine/course/backups/passed-code.ts";
 import { toExercisePath } from "#engine/course/layers.ts";
-import { type PathChoice, pathChoices } from "#engine/course/learning-path.ts";
 import { exercisePath, folders } from "#engine/course/paths.ts";
-import {
-  getPathSettingsFile,
-  listCheckedScores,
-  readPathSettings,
-  recordSummaries,
-  updatePathSettings,
-} from "#engine/report/learner-progress.ts";
-import type { PartSummary } from "#engine/report/part-summary.ts";
-import { getProgressPath } from "#engine/report/progress-store.ts";
+import { listCheckedScores } from "#engine/progress/learner-progress.ts";
+import { getProgressPath, readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
-import { getSkipsFile, readSkips, writeSkips } from "#engine/way-on/skip-store.ts";
-import { parseSkips } from "#engine/way-on/skipped-steps.ts";
-import { QuizProgress } from "#quiz/progress-store.ts";
-import { formatDay } from "#quiz/spaced-repetition.ts";
 import { isFolder } from "#support/files.ts";
 import { FolderWatcher } from "#support/watch-folders.ts";
 import { toProjectPath } from "../module-paths.ts";
 import { compareAndWrite, readExercise, readExercises } from "./exercise-files.ts";
 import { pageScriptPath } from "./page-script.ts";
-import { markSectionRead, type ReadSection } from "./reading-progress.ts";
-import { readReadingProgress, writeReadingProgress } from "./saved-progress.ts";
 
-/** Marks a page as served by `npm start`, and subscribes it to the server's events. */
-export function connectPage(html: string): string {
+/** Marks a page as served by `npm start`, gives it the progress, and subscribes it to the server's events. */
+export function connectPage(root: string, html: string): string {
+  const progress = JSON.stringify(readServedProgress(root)).replaceAll("<", "\\u003c");
+  const scripts = [
+    `<script type="module" src="/${pageScriptPath}"></script>`,
+    `<script type="application/json" id="served-progress">${progress}</script>`,
+  ];
+  // In a replacement string, a "$" in the learner's text would have a meaning.
   return html
     .replace("<html ", "<html data-local ")
-    .replace("<title>", `<script type="module" src="/${pageScriptPath}"></script>\n<title>`);
+    .replace("<title>", (tag) => [...scripts, tag].join("\n"));
+}
+
+/** Returns the record, and how each part's code has changed since its result. client/progress-store.ts reads both. */
+function readServedProgress(root: string) {
+  const progress = readProgress(root);
+  const checks = listCheckedScores(root, progress).map(({ part, code, change }) => [
+    part,
+    { fingerprint: code?.fingerprint, change },
+  ]);
+  return { progress, checks: Object.fromEntries(checks) };
 }
 
 /**
@@ -58,20 +60,16 @@ export function localApiPlugin(root: string): Plugin {
   };
 }
 
-/** Tells the open pages when an exercise is saved, or a verdict, a skip or a choice of path is recorded. */
+/** Tells the open pages when an exercise is saved, or progress is recorded. */
 function watchLearnerFiles(root: string, { ws }: ViteDevServer): FolderWatcher {
-  const subjects = new Map([
-    [getProgressPath(root), "progress"],
-    [getPathSettingsFile(root), "path"],
-    [getSkipsFile(root), "skips"],
-  ]);
+  const record = getProgressPath(root);
   const exercises = exercisePath(root);
-  return new FolderWatcher([exercises, ...[...subjects.keys()].map(dirname)], {
+  return new FolderWatcher([exercises, dirname(record)], {
     includes: (path) =>
-      subjects.has(path) || (path.startsWith(exercises) && !/^(\.|node_modules$)/.test(basename(path))),
+      path === record || (path.startsWith(exercises) && !/^(\.|node_modules$)/.test(basename(path))),
     onChange(paths) {
       for (const path of paths) {
-        if (subjects.has(path)) ws.send("workbook:report", { subject: subjects.get(path) });
+        if (path === record) ws.send("workbook:report", {});
         else ws.send("workbook:saved", { file: toProjectPath(root, path) });
       }
     },
@@ -121,10 +119,7 @@ export const rejectCrossOrigin: Connect.NextHandleFunction = (request, response,
  * - `GET /exercises/SLUG.json` and `PUT /exercises/SLUG/FILE.ts` read and write exercises for the editor. The body of
  *   a PUT is `{ text, expected }`; see `compareAndWrite`.
  * - `GET /compiled/SLUG/TARGET.json` returns compiled code for the figures. See `findOverlay` for the targets.
- * - `GET /progress.json` returns each part's `CheckedScore`, and `POST` first records a list of `PartSummary`.
- * - `GET /skips.json` returns each `SkippedStep`, and `POST` first replaces the list.
- * - `GET /path.json` returns the `PathSettings`, and `POST` first saves a `{ choice }`.
- * - `GET` and `POST` on `/quiz-progress.json` and `/reading.json` read and update quiz and reading progress.
+ * - `GET /progress.json` returns the progress, and `POST` first applies a list of `LearnerEvent`.
  */
 function serveFiles(root: string): Connect.NextHandleFunction {
   return async (request, response, next) => {
@@ -135,30 +130,8 @@ function serveFiles(root: string): Connect.NextHandleFunction {
     };
     try {
       if (url === "/progress.json") {
-        if (method === "POST") recordSummaries(root, parseSummaries(await text(request)));
-        return sendJson(listCheckedScores(root));
-      }
-      if (url === "/skips.json") {
-        if (method === "POST") writeSkips(root, parseSkips(JSON.parse(await text(request))));
-        return sendJson(readSkips(root));
-      }
-      if (url === "/path.json") {
-        if (method === "POST") updatePathSettings(root, { choice: parseChoice(await text(request)) });
-        return sendJson(readPathSettings(root));
-      }
-      if (url === "/quiz-progress.json") {
-        const progress = new QuizProgress(root);
-        if (method === "POST") {
-          const { id, isRight } = JSON.parse(await text(request)) as { id: string; isRight: boolean };
-          progress.recordAnswer(id, isRight, formatDay(new Date()));
-        }
-        return sendJson(progress.reviews);
-      }
-      if (url === "/reading.json") {
-        if (method !== "POST") return sendJson(readReadingProgress(root));
-        const read = JSON.parse(await text(request)) as ReadSection;
-        writeReadingProgress(root, markSectionRead(readReadingProgress(root), read));
-        return response.end();
+        if (method === "POST") await recordProgress(root, ...JSON.parse(await text(request)));
+        return sendJson(readServedProgress(root));
       }
       const [, compiledSlug = "", target = ""] = /^\/compiled\/([\w-]+)\/([\w/-]+)\.json$/.exec(url) ?? [];
       if (compiledSlug !== "") {
@@ -244,18 +217,4 @@ export function findOverlay(root: string, slug: string, target: string): Overlay
   const [kind = "", name] = target.split("/");
   if (!isFolder(join(root, name ? folders.solutions : kind, slug))) return undefined;
   return name ? buildVariantOverlay(root, slug, name) : [join(root, kind, slug)];
-}
-
-function parseChoice(body: string): PathChoice {
-  const choice = pathChoices.find((known) => known === JSON.parse(body)?.choice);
-  if (choice) return choice;
-  throw new Error('A request to choose a path must have the "choice" "main" or "whole".');
-}
-
-function parseSummaries(body: string): PartSummary[] {
-  const summaries = JSON.parse(body);
-  const isSummary = (item: Partial<PartSummary> | null) =>
-    /^\d\d\.\d+$/.test(item?.part ?? "") && typeof item?.points === "number";
-  if (Array.isArray(summaries) && summaries.every(isSummary)) return summaries;
-  throw new Error('A request to record progress must be a list of objects with a "part" and its "points".');
 }

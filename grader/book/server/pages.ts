@@ -38,7 +38,7 @@ export function createServerConfig(root: string, read: BookReader, ...plugins: P
   const pagesPlugin: Plugin = {
     name: "workbook:pages",
     configureServer: (server) =>
-      void server.middlewares.use(servePages(read, server.config.webSocketToken)).use(reportFullDisk),
+      void server.middlewares.use(servePages(root, read, server.config.webSocketToken)).use(reportFullDisk),
   };
   return {
     configFile: false,
@@ -59,7 +59,7 @@ const reportFullDisk: Connect.ErrorHandleFunction = (error, _request, response, 
   response.writeHead(507, { "content-type": "text/plain; charset=utf-8" }).end(message);
 };
 
-function servePages(read: BookReader, token: string): Connect.NextHandleFunction {
+function servePages(root: string, read: BookReader, token: string): Connect.NextHandleFunction {
   return async ({ url = "/", socket }, response, next) => {
     try {
       const path = decodeURIComponent(url.replace(/[?#].*/, "")).slice(1) || "index.html";
@@ -79,7 +79,7 @@ function servePages(read: BookReader, token: string): Connect.NextHandleFunction
         "cache-control",
         path.startsWith("assets/") ? "max-age=31536000, immutable" : "no-cache",
       );
-      response.end(isPage ? connectPage(String(content)) : content);
+      response.end(isPage ? connectPage(root, String(content)) : content);
     } catch (error) {
       // Stopping the server closes its connections and fails the builds in progress, which is no news to anyone.
       if (!socket.destroyed) next(error);

@@ -7,7 +7,7 @@ import type { Page } from "playwright-core";
 import { beforeAll, beforeEach, expect, inject, onTestFinished, test } from "vitest";
 import { listCoreChapters } from "#engine/course/chapters.ts";
 import { exercisePath, projectRoot, solutionPath } from "#engine/course/paths.ts";
-import { ProgressStore } from "#engine/report/progress-store.ts";
+import { readProgress } from "#engine/progress/progress-file.ts";
 import { runProcess } from "#support/subprocess.ts";
 import { browser, describeInBrowser } from "#support/test-browser.ts";
 import { createTestFolder } from "#support/test-folder.ts";
@@ -104,7 +104,9 @@ describeInBrowser("under npm start", () => {
 
       const run = async (...args: string[]) =>
         (await runProcess(process.execPath, ["grader/cli.mjs", ...args], { cwd: copy })).stdout;
-      await expect.poll(() => new ProgressStore(copy).getStatus("01.1"), { timeout: 300_000 }).toBe("failed");
+      await expect
+        .poll(() => readProgress(copy).results["01.1"]?.status, { timeout: 300_000 })
+        .toBe("failed");
       const hint = await run("hint", "01.1");
       expect(hint).toMatch(/About this failure|Where to look/);
       await turnToPage(page, "01.3");

@@ -9,7 +9,7 @@ import { listHintTexts } from "#engine/course/hints.ts";
 import { listFiles } from "#engine/course/list-files.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
-import { loadLearnerProgress } from "#engine/report/learner-progress.ts";
+import { loadLearnerProgress } from "#engine/progress/learner-progress.ts";
 import { initClassFolder } from "../gradebook/class-folder.ts";
 import { buildHandout, selectChapters, writeHandout } from "./build.ts";
 import { collectGraderFiles } from "./grader-files.ts";

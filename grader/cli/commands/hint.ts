@@ -3,9 +3,9 @@ import { findPart, loadRubric } from "#engine/course/chapters.ts";
 import { countHintsLeft, type OfferedHint, withheldEdit } from "#engine/course/hints.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
-import { loadLearnerProgress } from "#engine/report/learner-progress.ts";
-import { ProgressStore } from "#engine/report/progress-store.ts";
-import { readSkips } from "#engine/way-on/skip-store.ts";
+import { loadLearnerProgress } from "#engine/progress/learner-progress.ts";
+import { findLastFailure, listSavedHints } from "#engine/progress/part-state.ts";
+import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { bold, styleCode } from "#support/style.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { wrap } from "#support/wrap.ts";
@@ -23,11 +23,12 @@ export async function command(args: string[]): Promise<number> {
   } as const;
   const { positionals, values } = parseArguments("hint", args, options, 1);
   if (Object.keys(values).length > 1) throw new UsageError("Choose one of --seen, --skip and --undo.");
-  const skipped = values.undo ? readSkips(chaptersRoot).map(({ part }) => part) : [];
+  const progress = readProgress(chaptersRoot);
+  const skipped = values.undo ? (progress.general.skips ?? []).map(({ part }) => part) : [];
   const argument =
     positionals[0] ??
     skipped.at(-1) ??
-    new ProgressStore(chaptersRoot).findLastFailure() ??
+    findLastFailure(progress) ??
     (await loadLearnerProgress(chaptersRoot)).next?.part;
   if (argument === undefined)
     throw new UsageError("No part is failing, so name one, as in: npm run hint 01.1");
@@ -35,7 +36,7 @@ export async function command(args: string[]): Promise<number> {
   const part = await choosePart(chaptersRoot, target);
   const isInTarget = (id: string) => target.parts?.includes(id) ?? target.slug.startsWith(id.slice(0, 2));
   const print = (lines: readonly string[]) => console.log(lines.join("\n"));
-  if (values.undo) print(undoSkip(chaptersRoot, skipped.findLast(isInTarget) ?? part.part));
+  if (values.undo) print(await undoSkip(chaptersRoot, skipped.findLast(isInTarget) ?? part.part));
   else if (values.skip) print(await skipStep(chaptersRoot, part));
   else print(await revealNextHint(chaptersRoot, part, values.seen));
   return 0;
@@ -45,11 +46,11 @@ export async function command(args: string[]): Promise<number> {
 export async function choosePart(root: string, { slug, parts }: ChapterTarget): Promise<PartRubric> {
   const rubric = await loadRubric(root, slug);
   const candidates = parts?.map((part) => findPart(rubric, part)) ?? rubric.parts;
-  const store = new ProgressStore(root);
+  const { results } = readProgress(root);
   return (
-    candidates.find(({ part }) => store.getStatus(part) === "failed") ??
-    candidates.find(({ part }) => store.getStatus(part) === "in-progress") ??
-    candidates.find(({ part }) => store.getStatus(part) !== "passed") ??
+    candidates.find(({ part }) => results[part]?.status === "failed") ??
+    candidates.find(({ part }) => results[part]?.status === "in-progress") ??
+    candidates.find(({ part }) => results[part]?.status !== "passed") ??
     (candidates[0] as PartRubric)
   );
 }
@@ -61,14 +62,16 @@ export async function revealNextHint(
   onlyRepeats = false,
 ): Promise<string[]> {
   const notice = await rankIfShown(root, rubric, onlyRepeats);
-  const store = new ProgressStore(root);
-  const earlier = store.list(rubric).filter(({ isRevealed }) => isRevealed);
-  const next = onlyRepeats ? undefined : store.revealNext(rubric);
+  const progress = readProgress(root);
+  const offered = listSavedHints(progress, rubric);
+  const earlier = offered.filter(({ isRevealed }) => isRevealed);
+  const next = onlyRepeats ? undefined : offered.find(({ isRevealed }) => !isRevealed);
+  if (next) await recordProgress(root, { type: "hint-revealed", id: rubric.part, key: next.key });
   const hints = next ? [next] : earlier;
-  const remaining = countHintsLeft(store.list(rubric));
+  const remaining = countHintsLeft(offered.filter((hint) => hint !== next));
   const footer =
     remaining === 0 ? "That was the last hint." : `${remaining} left: npm run hint ${rubric.part}`;
-  const blocking = store.findBlockingPart(rubric.part);
+  const blocking = progress.results[rubric.part]?.blockingPart;
   const warning =
     `This part runs on your ${blocking}, which didn't pass at the last grading, ` +
     `so these hints may not apply. Start with: npm run grade ${blocking}`;
@@ -85,12 +88,12 @@ export async function revealNextHint(
 
 /** Ranks the suspects if they are about to be shown. Returns the lines that say so if it is too late for that. */
 async function rankIfShown(root: string, rubric: PartRubric, onlyRepeats: boolean): Promise<string[]> {
-  const hints = new ProgressStore(root).list(rubric);
+  const hints = listSavedHints(readProgress(root), rubric);
   const next = onlyRepeats ? undefined : hints.find(({ isRevealed }) => !isRevealed);
   const shown = next ? [next] : hints.filter(({ isRevealed }) => isRevealed);
   if (!shown.some(({ isUnranked }) => isUnranked)) return [];
   const suspects = await rankSuspects(root, rubric.part);
-  new ProgressStore(root).setSuspects(rubric.part, suspects);
+  await recordProgress(root, { type: "suspects-ranked", part: rubric.part, suspects });
   const notice = `Your code has changed since it was graded. For a hint about where to look, first run: npm run grade ${rubric.part}`;
   return suspects ? [] : [...wrap(notice, 2), ""];
 }

@@ -1,6 +1,5 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { readWorkProgress } from "#book/server/saved-progress.ts";
 import { getDeadlineEndMs } from "#classroom/gradebook/class-time.ts";
 import {
   type ChapterCatalog,
@@ -23,6 +22,8 @@ import { listLayerSlugs, selectLayerFiles, toExercisePath } from "#engine/course
 import { formatPartRange, getChapterNumber, listChapterDeadlines } from "#engine/course/learning-path.ts";
 import { chaptersRoot, exercisePath, folders } from "#engine/course/paths.ts";
 import { formatArchiveName, packWork } from "#engine/course/work-archive.ts";
+import { readProgress } from "#engine/progress/progress-file.ts";
+import { selectScores } from "#engine/progress/transfer.ts";
 import { formatLayerNotices } from "#engine/runner/layer-findings.ts";
 import { pluralize } from "#lib/text";
 import { displayPath, writeFileAtomic } from "#support/files.ts";
@@ -51,7 +52,7 @@ export async function command(args: string[]): Promise<number> {
 export function packEverything(root: string, now = new Date()): { lines: string[]; hasErrors: boolean } {
   const { files, skipped } = readWorkFiles(root, [folders.exercises]);
   const path = join(root, formatArchiveName(now));
-  writeFileAtomic(path, Buffer.from(packWork({ files, progress: readWorkProgress(root) })));
+  writeFileAtomic(path, Buffer.from(packWork({ files, progress: readProgress(root) })));
   const lines = [
     `Packed ${pluralize(files.size, "file")} and your progress into ${displayPath(path)}.`,
     ...skipped,
@@ -98,12 +99,9 @@ export async function packChapters(
     throw new UsageError(`No archive was written, because ${unchanged}. Save your work there first.`);
   if (untouched.length > 0) notices.push(`The archive lacks some of what you named, because ${unchanged}.`);
   const skipped = addUngradedFiles(root, included, catalog, packed);
-  // Quizzes and reading are no business of whoever collects the archive.
-  const scores = readWorkProgress(root).scores.filter(({ part }) =>
-    included.some((slug) => slug.startsWith(part.slice(0, 2))),
-  );
+  const progress = selectScores(readProgress(root), included);
   const path = join(root, `submission-${slugs.map((slug) => slug.slice(0, 2)).join("-")}.zip`);
-  writeFileAtomic(path, Buffer.from(packWork({ files: packed, progress: { scores } })));
+  writeFileAtomic(path, Buffer.from(packWork({ files: packed, progress })));
   const stubs = works.flatMap(({ chapter, files }) =>
     Object.entries(catalog.stubs[chapter] ?? {}).flatMap(([name, stub]) =>
       name in files || listTodoParts(stub).length === 0 ? [] : name,

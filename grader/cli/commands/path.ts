@@ -1,14 +1,10 @@
 import { getSuiteMode, listChapters, readAssignment, readPathDefinition } from "#engine/course/chapters.ts";
 import { formatPartRange, listChapterDeadlines, pathChoices } from "#engine/course/learning-path.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
-import {
-  type LearnerProgress,
-  loadLearnerProgress,
-  updatePathSettings,
-} from "#engine/report/learner-progress.ts";
+import { type LearnerProgress, loadLearnerProgress } from "#engine/progress/learner-progress.ts";
+import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { formatPathSequel } from "#engine/report/next-step.ts";
 import { formatPathProgress } from "#engine/report/path-text.ts";
-import { readSkips } from "#engine/way-on/skip-store.ts";
 import { joinWords, pluralize } from "#lib/text";
 import { dim } from "#support/style.ts";
 import { UsageError } from "#support/usage-error.ts";
@@ -22,7 +18,7 @@ export async function command(args: string[]): Promise<number> {
     throw new UsageError(
       "This handout has no suites, so it keeps no progress. Its README lists your chapters.",
     );
-  if (name !== undefined) choosePath(chaptersRoot, name);
+  if (name !== undefined) await choosePath(chaptersRoot, name);
   const progress = await loadLearnerProgress(chaptersRoot);
   const lines = [
     ...formatChapters(progress),
@@ -38,7 +34,7 @@ export async function command(args: string[]): Promise<number> {
   return 0;
 }
 
-function choosePath(root: string, name: string): void {
+async function choosePath(root: string, name: string): Promise<void> {
   const choice = pathChoices.find((known) => known === name);
   if (!choice)
     throw new UsageError(`There is no path "${name}". Choose npm run path main or npm run path whole.`);
@@ -46,7 +42,7 @@ function choosePath(root: string, name: string): void {
     throw new UsageError(
       "In this handout, the path is your assignment. You can still grade any other part by its number.",
     );
-  updatePathSettings(root, { choice });
+  await recordProgress(root, { type: "path-chosen", choice });
 }
 
 const marks = { passed: "✓", changed: "?", started: "◐", untouched: "·" } as const;
@@ -68,7 +64,7 @@ function formatChapters({ path, getPartState }: LearnerProgress): string[] {
 }
 
 function formatSkips(root: string): string[] {
-  const skips = readSkips(root);
+  const { skips = [] } = readProgress(root).general;
   const items = [...new Set(skips.map(({ part }) => part))].sort().map((part) => {
     const steps = [...new Set(skips.filter((skip) => skip.part === part).map(({ step }) => String(step)))];
     return steps.includes("whole")

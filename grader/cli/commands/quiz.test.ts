@@ -6,7 +6,7 @@ import { openQuestionSource } from "#quiz/question-source.ts";
 import { command } from "./quiz.ts";
 
 const scores = vi.hoisted((): object[] => []);
-vi.mock("#engine/report/learner-progress.ts", () => ({
+vi.mock("#engine/progress/learner-progress.ts", () => ({
   readPathSettings: () => ({}),
   listCheckedScores: () => scores,
 }));

@@ -4,11 +4,11 @@ import { listChapters, readPathDefinition } from "#engine/course/chapters.ts";
 import { isQuizzedPart } from "#engine/course/learning-path.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import type { QuizQuestion } from "#engine/course/question.ts";
-import { listCheckedScores, readPathSettings } from "#engine/report/learner-progress.ts";
-import { getPartState } from "#engine/report/part-state.ts";
+import { listCheckedScores } from "#engine/progress/learner-progress.ts";
+import { getPartState } from "#engine/progress/part-state.ts";
+import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { pluralize } from "#lib/text";
 import { readPassedParts, regenerateOnSubmission } from "#quiz/on-submission.ts";
-import { QuizProgress } from "#quiz/progress-store.ts";
 import { openQuestionSource } from "#quiz/question-source.ts";
 import { chooseQuestions, countAnswers, formatDay, omitSkippedParts } from "#quiz/spaced-repetition.ts";
 import { formatAnswer, formatQuestion } from "#quiz/terminal.ts";
@@ -43,7 +43,7 @@ export async function command(args: string[]): Promise<number> {
 /** Returns a function that tells whether the learner has named a part, has it on their path, or has started it. */
 function createTaughtCheck(named: readonly string[] = []): (part: string) => boolean {
   const definition = readPathDefinition(chaptersRoot);
-  const { choice } = readPathSettings(chaptersRoot);
+  const { choice } = readProgress(chaptersRoot).general;
   const scores = listCheckedScores(chaptersRoot);
   return (id) =>
     named.includes(id) ||
@@ -111,7 +111,6 @@ class QuizSession {
   readonly #slugs: readonly string[];
   readonly #parts: readonly string[] | undefined;
   readonly #count: number;
-  readonly #progress = new QuizProgress(chaptersRoot);
   readonly #today = formatDay(new Date());
 
   constructor(slugs: readonly string[], parts: readonly string[] | undefined, count: number) {
@@ -121,7 +120,6 @@ class QuizSession {
   }
 
   async run(): Promise<number> {
-    if (this.#progress.warning) console.log(`${this.#progress.warning}\n`);
     const pending = await this.#choose();
     if (pending.length === 0) throw new UsageError(formatNoQuestions(this.#parts ?? this.#slugs));
     process.on("SIGINT", () => {
@@ -143,7 +141,13 @@ class QuizSession {
         return 0;
       }
       const isRight = choice === question.answer;
-      if (!isRetry) this.#progress.recordAnswer(question.id, isRight, this.#today);
+      if (!isRetry)
+        await recordProgress(chaptersRoot, {
+          type: "quiz-answered",
+          id: question.id,
+          isRight,
+          day: this.#today,
+        });
       if (isRight && !isRetry) rightCount++;
       if (!isRight && !isRetry) pending.push({ ...next, isRetry: true });
       const verdict = isRight
@@ -158,7 +162,7 @@ class QuizSession {
   }
 
   async #choose(): Promise<PendingQuestion[]> {
-    const reviews = this.#progress.reviews;
+    const reviews = readProgress(chaptersRoot).quiz;
     const started = this.#slugs.filter((slug) => countAnswers(reviews, slug.slice(0, 2)).answered > 0);
     const slugs = started.length > 0 ? started : this.#slugs.slice(0, 1);
     const sources = new Map(slugs.map((slug) => [slug, openQuestionSource(chaptersRoot, slug, this.#parts)]));
@@ -176,8 +180,9 @@ class QuizSession {
   }
 
   #formatSummary(): string {
+    const { quiz } = readProgress(chaptersRoot);
     const lines = this.#slugs.flatMap((slug) => {
-      const { answered, correct } = countAnswers(this.#progress.reviews, slug.slice(0, 2));
+      const { answered, correct } = countAnswers(quiz, slug.slice(0, 2));
       return answered === 0 ? [] : [`${correct} of ${pluralize(answered, "question")} about ${slug}`];
     });
     return `Correct so far: ${lines.join(", ")}.`;

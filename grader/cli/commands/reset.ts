@@ -8,8 +8,7 @@ import { getSuiteMode, loadRubric, readPristineStubs } from "#engine/course/chap
 import { toExercisePath } from "#engine/course/layers.ts";
 import { chaptersRoot, exercisePath } from "#engine/course/paths.ts";
 import { listPartFiles } from "#engine/course/rubric.ts";
-import { ProgressStore } from "#engine/report/progress-store.ts";
-import { readSkips, writeSkips } from "#engine/way-on/skip-store.ts";
+import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { pluralize } from "#lib/text";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
@@ -49,7 +48,7 @@ export async function resetTarget(root: string, target: ChapterTarget, now: Date
   const existing = changes.filter(({ file }) => read(file) !== undefined);
   const texts = new Map(changes.map(({ file, text }) => [toExercisePath(slug, file), text]));
   const backupFolder = replaceFiles(root, texts, "before the reset", now) ?? "";
-  if (target.file === undefined) restartSteps(root, target);
+  if (target.file === undefined) await restartSteps(root, target);
   return [
     `Restored ${pluralize(changes.length, "file")}:`,
     ...changes.map(
@@ -62,16 +61,11 @@ export async function resetTarget(root: string, target: ChapterTarget, now: Date
 }
 
 /** Takes the target's hints back to step 1, and forgets its skips, since the learner is starting over. */
-function restartSteps(root: string, { slug, parts }: ChapterTarget): void {
-  const isReset = ({ part }: { part: string }) => parts?.includes(part) ?? slug.startsWith(part.slice(0, 2));
-  const store = new ProgressStore(root);
-  for (const { part } of store.listScores().filter(isReset)) store.moveToStep(part, 1);
-  const skips = readSkips(root);
-  if (skips.some(isReset))
-    writeSkips(
-      root,
-      skips.filter((skip) => !isReset(skip)),
-    );
+async function restartSteps(root: string, { slug, parts }: ChapterTarget): Promise<void> {
+  const { results, places, general } = readProgress(root);
+  const known = [...Object.keys({ ...results, ...places }), ...(general.skips ?? []).map(({ part }) => part)];
+  const reset = parts ?? known.filter((part) => slug.startsWith(part.slice(0, 2)));
+  await recordProgress(root, ...reset.map((part) => ({ type: "reset", part }) as const));
 }
 
 async function planReset(

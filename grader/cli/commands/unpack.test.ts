@@ -2,14 +2,13 @@ import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs
 import { join } from "node:path";
 import { strToU8, zipSync } from "fflate";
 import { beforeEach, expect, test } from "vitest";
-import { readWorkProgress, writeReadingProgress } from "#book/server/saved-progress.ts";
 import { writeFiles } from "#classroom/intake/test-exports.ts";
 import { fingerprintPart } from "#engine/compiler/part-code.ts";
 import { readBackups } from "#engine/course/backups/backup-store.ts";
 import { formatArchiveName } from "#engine/course/work-archive.ts";
-import { listCheckedScores, readLearnerCode, recordSummaries } from "#engine/report/learner-progress.ts";
-import { getPartState } from "#engine/report/part-state.ts";
-import { QuizProgress } from "#quiz/progress-store.ts";
+import { listCheckedScores, readLearnerCode } from "#engine/progress/learner-progress.ts";
+import { getPartState } from "#engine/progress/part-state.ts";
+import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { packEverything } from "./pack.ts";
 import { unpackArchive } from "./unpack.ts";
@@ -30,10 +29,10 @@ beforeEach(() => {
       });
 });
 
-function transfer(): string {
+async function transfer(): Promise<string> {
   const now = new Date();
   packEverything(source, now);
-  return unpackArchive(target, join(source, formatArchiveName(now))).join("\n");
+  return (await unpackArchive(target, join(source, formatArchiveName(now)))).join("\n");
 }
 
 function zip(files: { [path: string]: string }): Buffer {
@@ -41,17 +40,21 @@ function zip(files: { [path: string]: string }): Buffer {
   return Buffer.from(zipSync(Object.fromEntries(entries), { level: 0 }));
 }
 
-function unpack(bytes: Buffer, name = "work.zip"): string {
+async function unpack(bytes: Buffer, name = "work.zip"): Promise<string> {
   writeFileSync(join(scratch, name), bytes);
-  return unpackArchive(target, join(scratch, name)).join("\n");
+  return (await unpackArchive(target, join(scratch, name))).join("\n");
 }
 
-function recordPass(root: string): void {
+async function recordPass(root: string): Promise<void> {
   const code = fingerprintPart(readLearnerCode(root, "90-counter"), "90.1", ["add.ts"]);
-  recordSummaries(root, [{ part: "90.1", status: "passed", points: 10, lead: {}, layers: undefined, code }]);
+  await recordProgress(root, {
+    type: "graded",
+    summaries: [{ part: "90.1", status: "passed", points: 10, code }],
+    timeMs: Date.now(),
+  });
 }
 
-test("carries changed and added files, backs up what it replaces, and leaves other work alone", () => {
+test("carries changed and added files, backs up what it replaces, and leaves other work alone", async () => {
   const files = {
     [add]: "// new",
     "exercises/90-counter/mine.test.ts": "// test",
@@ -59,39 +62,87 @@ test("carries changed and added files, backs up what it replaces, and leaves oth
   };
   writeFiles(source, files);
   writeFiles(target, { [add]: "// old", [counter]: "// solved only here" });
-  expect(transfer()).toContain(`${add} (replaces your version)`);
+  expect(await transfer()).toContain(`${add} (replaces your version)`);
   expect(Object.keys(files).map(read)).toEqual(Object.values(files));
   expect(read(counter)).toBe("// solved only here");
   expect(readBackups(target, add)).toMatchObject([{ text: "// old", reason: "before the import" }]);
-  expect(transfer()).toContain("Unpacked 0 changed files");
+  expect(await transfer()).toContain("Unpacked 0 changed files");
 });
 
-test("an untouched stub in an archive replaces nothing", () => {
+test("an untouched stub in an archive replaces nothing", async () => {
   const archive = zip({ [add]: read(add).replaceAll("\n", "\r\n") });
   writeFiles(target, { [add]: "// solved" });
-  unpack(archive);
+  await unpack(archive);
   expect(read(add)).toBe("// solved");
 });
 
-test("carries ticks, quizzes and reading, and keeps the progress that is there", () => {
+test("carries ticks, quizzes and reading, and keeps the progress that is there", async () => {
   writeFiles(source, { [add]: "export const add = 1;" });
-  recordPass(source);
+  await recordPass(source);
   for (const [i, root] of [source, target].entries()) {
-    new QuizProgress(root).recordAnswer(`90.1/question:${i}`, true, "2027-01-01");
-    writeReadingProgress(root, { "90-counter": { read: [`section-${i}`], of: 3 } });
+    await recordProgress(
+      root,
+      { type: "quiz-answered", id: `90.1/question:${i}`, isRight: true, day: "2027-01-01" },
+      { type: "section-read", id: `90-counter/section-${i}`, sectionCount: 3 },
+    );
   }
-  transfer();
+  await transfer();
   expect(listCheckedScores(target).map(getPartState)).toEqual(["passed"]);
-  const { quiz, reading } = readWorkProgress(target);
-  expect([Object.keys(quiz).length, reading["90-counter"]?.read.length]).toEqual([2, 2]);
+  const { quiz, reading } = readProgress(target);
+  expect([Object.keys(quiz).length, Object.keys(reading).length]).toEqual([2, 2]);
 });
 
-test("a score for other code doesn't displace a tick", () => {
-  recordPass(source);
+test("a score for other code doesn't displace a tick", async () => {
+  await recordPass(source);
   writeFiles(target, { [add]: "export const add = 2;" });
-  recordPass(target);
-  transfer();
+  await recordPass(target);
+  await transfer();
   expect(listCheckedScores(target).map(getPartState)).toEqual(["passed"]);
+});
+
+test("takes only the valid entries of hostile progress, and none of its messages", async () => {
+  writeFiles(target, { [add]: "export const add = 2;" });
+  await recordPass(target);
+  await recordProgress(target, { type: "repair-edited", id: "90/mine", repair: { text: "// mine" } });
+  const suspects = [{ file: "a.ts", line: 1, function: "f", reason: "hostile" }];
+  const code = { files: ["constructor"], fingerprint: 1, unwritten: [] };
+  const progress = {
+    results: {
+      "90.1": { status: "failed", points: 0 },
+      "90.2": { status: "passed", code, lead: { suspects }, extra: "hostile" },
+      "90.3": { status: "passed", points: -1 },
+      ["__proto__"]: { status: "passed" },
+    },
+    places: { "90.2": { offer: "hostile" } },
+    repairs: { "90/mine": { text: "hostile" }, "../../hostile": { text: "" }, "90/new": { text: "throw 1" } },
+    quiz: ["hostile"],
+    general: {
+      notice: "hostile",
+      latest: "hostile",
+      constructor: 1,
+      skips: [{ part: "90.1", step: 1, replaced: { "../hostile.ts": null } }],
+    },
+  };
+  const unpackProgress = (value: unknown) =>
+    unpack(zip({ ".workbook/archived-progress.json": JSON.stringify(value) }));
+  expect(await unpackProgress(progress)).toMatch(
+    /that are damaged.*Kept your repair of the puzzle 90\/mine/s,
+  );
+  const merged = readProgress(target);
+  expect(JSON.stringify(merged)).not.toMatch(/hostile|__proto__|constructor/);
+  expect(merged.repairs).toMatchObject({ "90/mine": { text: "// mine" }, "90/new": { text: "throw 1" } });
+  expect(listCheckedScores(target).map(getPartState)).toEqual(["passed", "untouched"]);
+
+  const oldFormat = {
+    scores: [{ part: "__proto__", status: "passed" }],
+    browser: { "puzzle/__proto__": "{}" },
+  };
+  for (const value of [null, 7, [], oldFormat])
+    expect(await unpackProgress(value)).toContain("that are damaged");
+  expect(await unpackProgress({ predictions: { "90-counter/?": "x".repeat(3e6) } })).toContain(
+    "takes over 2 MB",
+  );
+  expect(readProgress(target)).toEqual(merged);
 });
 
 test.each([
@@ -110,31 +161,31 @@ test.each([
   "exercises/node_modules/vitest/index.js",
   "exercises/90-counter/add.ts/inner.ts",
   "exercises/91-unknown/add.ts",
-])("names and leaves out %s", (path) => {
-  expect(unpack(zip({ [add]: "// new", [path]: "// hostile" }))).toContain(`Left out ${path}, because`);
+])("names and leaves out %s", async (path) => {
+  expect(await unpack(zip({ [add]: "// new", [path]: "// hostile" }))).toContain(`Left out ${path}, because`);
   expect(existsSync(join(target, path))).toBe(false);
 });
 
-test.each(["Add.ts", "add.tſ", "ad\u034fd.ts"])("never takes %s for add.ts, or beside it", (name) => {
+test.each(["Add.ts", "add.tſ", "ad\u034fd.ts"])("never takes %s for add.ts, or beside it", async (name) => {
   const other = `exercises/90-counter/${name}`;
-  expect(() => unpack(zip({ [other]: "// other" }))).toThrow(`differs from ${add} only in case`);
-  expect(unpack(zip({ [other]: "// other", [add]: "// new" }))).toContain(`Left out ${other}`);
+  await expect(unpack(zip({ [other]: "// other" }))).rejects.toThrow(`differs from ${add} only in case`);
+  expect(await unpack(zip({ [other]: "// other", [add]: "// new" }))).toContain(`Left out ${other}`);
   expect(read(add)).toBe("// new");
 });
 
-test("changes nothing for an archive that it can't use", () => {
+test("changes nothing for an archive that it can't use", async () => {
   const stub = read(add);
   const archive = zip({ [add]: "// new" });
-  expect(() => unpack(archive.subarray(0, 60))).toThrow("is damaged");
-  expect(() => unpack(Buffer.from(archive.toString("latin1").replace("new", "now"), "latin1"))).toThrow(
-    "is damaged",
-  );
-  expect(() => unpack(archive, "01.tar")).toThrow("from a release before 1.3");
-  expect(() => unpack(zip({ "add.ts": "" }))).toThrow("has no work in exercises/");
+  await expect(unpack(archive.subarray(0, 60))).rejects.toThrow("is damaged");
+  await expect(
+    unpack(Buffer.from(archive.toString("latin1").replace("new", "now"), "latin1")),
+  ).rejects.toThrow("is damaged");
+  await expect(unpack(archive, "01.tar")).rejects.toThrow("from a release before 1.3");
+  await expect(unpack(zip({ "add.ts": "" }))).rejects.toThrow("has no work in exercises/");
   writeFiles(target, { "exercises/notes": "" });
-  expect(() => unpack(zip({ [add]: "", "exercises/notes/inner.ts": "" }))).toThrow(
+  await expect(unpack(zip({ [add]: "", "exercises/notes/inner.ts": "" }))).rejects.toThrow(
     "both a file and a folder",
   );
-  expect(() => unpack(zip({ [add]: " ".repeat(20_000_001) }))).toThrow("holds over 20 MB");
+  await expect(unpack(zip({ [add]: " ".repeat(20_000_001) }))).rejects.toThrow("holds over 20 MB");
   expect(read(add)).toBe(stub);
 });

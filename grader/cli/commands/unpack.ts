@@ -1,12 +1,13 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, posix, resolve } from "node:path";
-import { addWorkProgress } from "#book/server/saved-progress.ts";
-import { parseArchivedProgress } from "#book/server/work-progress.ts";
 import { replaceFiles } from "#engine/course/backups/backup-store.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { listFiles } from "#engine/course/list-files.ts";
 import { chaptersRoot, folders } from "#engine/course/paths.ts";
 import { describeNameClash, unpackWork } from "#engine/course/work-archive.ts";
+import { listCheckedScores } from "#engine/progress/learner-progress.ts";
+import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { planProgressImport } from "#engine/progress/transfer.ts";
 import { pluralize } from "#lib/text";
 import { displayPath, isFolder } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
@@ -22,12 +23,12 @@ export async function command(args: string[]): Promise<number> {
     throw new UsageError(
       "Specify an archive from the book's export or from npm run pack: npm run unpack work.zip",
     );
-  for (const line of wrapOutput(unpackArchive(chaptersRoot, resolve(archive)))) console.log(line);
+  for (const line of wrapOutput(await unpackArchive(chaptersRoot, resolve(archive)))) console.log(line);
   return 0;
 }
 
 /** Writes an archive's files after backing up those that they replace, and returns the lines to print. It deletes nothing. */
-export function unpackArchive(root: string, archivePath: string): string[] {
+export async function unpackArchive(root: string, archivePath: string): Promise<string[]> {
   const name = displayPath(archivePath);
   if (!statSync(archivePath, { throwIfNoEntry: false })?.isFile())
     throw new UsageError(
@@ -49,8 +50,12 @@ export function unpackArchive(root: string, archivePath: string): string[] {
     return text !== undefined && !isUntouchedStub(root, path, text);
   });
   const backupFolder = replaceFiles(root, changes, "before the import") ?? "";
-  const imported = parseArchivedProgress(progress);
-  addWorkProgress(root, imported);
+  const { event, notes } = planProgressImport(
+    progress === undefined ? {} : progress,
+    readProgress(root),
+    listCheckedScores(root),
+  );
+  await recordProgress(root, event);
   return [
     `Unpacked ${pluralize(changes.size, "changed file")}${progress === undefined ? "" : " and the progress"} from ${name}.`,
     ...[...changes.keys()].map(
@@ -60,10 +65,7 @@ export function unpackArchive(root: string, archivePath: string): string[] {
       ? [`Your files as they were are in ${displayPath(join(root, backupFolder))}.`]
       : []),
     ...skipped,
-    ...imported.notes,
-    ...(Object.keys(imported.browser).length > 0
-      ? ["Left out the puzzles and the predictions, which only a browser keeps."]
-      : []),
+    ...notes,
     ...(changes.size > 0
       ? ["The terminal runs this code with your privileges, so if it isn't yours, read it first."]
       : []),

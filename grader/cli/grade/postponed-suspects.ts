@@ -1,9 +1,9 @@
 /* Only a hint shows a failure's suspects, so `npm run grade` saves its request, and `npm run hint` ranks them. */
 import { readFileSync } from "node:fs";
 import { exercisePath, statePath } from "#engine/course/paths.ts";
+import { readLearnerCode } from "#engine/progress/learner-progress.ts";
 import type { DiagnosisRequest } from "#engine/replay/diagnosis/request.ts";
 import { runDiagnosis } from "#engine/replay/run-diagnosis.ts";
-import { readLearnerCode } from "#engine/report/learner-progress.ts";
 import { Grader } from "#engine/runner/grader.ts";
 import type { Suspect } from "#engine/runner/worker/journal.ts";
 import { writeFileAtomic } from "#support/files.ts";

@@ -3,8 +3,9 @@ import { writePassedFile } from "#engine/course/backups/backup-store.ts";
 import { findCodePass, selectPassedFiles } from "#engine/course/backups/passed-code.ts";
 import { readPristineStubs } from "#engine/course/chapters.ts";
 import { toExercisePath } from "#engine/course/layers.ts";
+import { getPassedSteps } from "#engine/progress/part-state.ts";
+import { readProgress } from "#engine/progress/progress-file.ts";
 import { summarizePart } from "#engine/report/part-summary.ts";
-import { ProgressStore } from "#engine/report/progress-store.ts";
 import type { ChapterVerdict } from "#engine/runner/score.ts";
 
 /** Backs up the graded code of each part that passes, or has passed a further step. Call it before recording the verdict. */
@@ -13,11 +14,11 @@ export function savePassedCode(
   { rubric, parts }: ChapterVerdict,
   { files }: ChapterCode,
 ): void {
-  const store = new ProgressStore(root);
+  const progress = readProgress(root);
   const stubs = readPristineStubs(root, rubric.chapter);
   const changed = Object.keys(files).filter((file) => files[file] !== stubs[file]);
   for (const part of parts) {
-    const pass = findCodePass(summarizePart(part), store.getPassedSteps(part.rubric.part));
+    const pass = findCodePass(summarizePart(part), getPassedSteps(progress, part.rubric.part));
     if (!pass) continue;
     for (const file of selectPassedFiles(rubric, part.rubric, changed))
       writePassedFile(root, toExercisePath(rubric.chapter, file), files[file] as string, pass);

@@ -6,8 +6,8 @@ import type { ChapterTarget } from "#engine/compiler/targets.ts";
 import { loadRubric } from "#engine/course/chapters.ts";
 import { listLayerSlugs } from "#engine/course/layers.ts";
 import { listPartFiles, type PartRubric } from "#engine/course/rubric.ts";
+import { readProgress } from "#engine/progress/progress-file.ts";
 import { formatNextStep } from "#engine/report/next-step.ts";
-import { ProgressStore } from "#engine/report/progress-store.ts";
 import { formatChapter } from "#engine/report/terminal.ts";
 import type { Grader } from "#engine/runner/grader.ts";
 import {
@@ -140,10 +140,10 @@ class WatchSession {
     const failing = findLastFailures(this.#request).flatMap((last) =>
       parts.filter(({ part }) => part === last.part),
     );
-    const progress = new ProgressStore(this.#request.root);
+    const { results } = readProgress(this.#request.root);
     return (
       failing.find((part) => ofFile.includes(part) || ofFile.length === 0) ??
-      ofFile.find(({ part }) => progress.getStatus(part) !== "passed") ??
+      ofFile.find(({ part }) => results[part]?.status !== "passed") ??
       failing[0] ??
       ofFile.at(-1)
     );
@@ -172,7 +172,8 @@ class WatchSession {
       const isFinal = latest.every(({ parts }) =>
         parts.every((part) => !part.layers || part.status === "passed"),
       );
-      if (isFinal) recordVerdicts(request, [verdict]);
+      // If this can't be saved, neither can the final verdict, which reports the error.
+      if (isFinal) recordVerdicts(request, [verdict]).catch(() => {});
       print([
         ...(getExitStatus([verdict], getContext) === 0 ? [] : ["", formatNextStep([verdict], getContext)]),
         "",

@@ -13,7 +13,7 @@ function setTestFolders(value: string | undefined): void {
 
 test("a learner's data is in .workbook, and the caches are in a folder of their own there", () => {
   setTestFolders(undefined);
-  expect(statePath(projectRoot, "hints.json")).toBe(join(projectRoot, ".workbook/hints.json"));
+  expect(statePath(projectRoot, "progress.json")).toBe(join(projectRoot, ".workbook/progress.json"));
   expect(cachePath(projectRoot, "built")).toBe(join(projectRoot, ".workbook/cache/built"));
 });
 

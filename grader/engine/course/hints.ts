@@ -106,7 +106,7 @@ interface SuspectedLine {
   readonly line: number;
   readonly function: string;
   readonly reason: string;
-  readonly isTested?: true;
+  readonly isTested?: true | undefined;
 }
 
 /**

@@ -64,13 +64,6 @@ export function listChapterDeadlines(
 export const pathChoices = ["main", "whole"] as const;
 export type PathChoice = (typeof pathChoices)[number];
 
-/** The settings that the book and the terminal keep about a learner's way through the course. */
-export interface PathSettings {
-  readonly choice?: PathChoice | undefined;
-  /** The ID of the part that they last worked on. */
-  readonly latest?: string | undefined;
-}
-
 /** The facts about a part that decide whether it is on a path. */
 export interface PathPart {
   readonly part: string;

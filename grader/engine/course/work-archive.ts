@@ -6,7 +6,6 @@
 import { gzipSync, strFromU8, strToU8, unzipSync, zipSync } from "fflate";
 import { foldFileName } from "#support/fold-file-name.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { partNumbering } from "./releases/renumbering.ts";
 
 /** The contents of an archive. */
 export interface WorkArchive {
@@ -72,10 +71,7 @@ export function decodeWorkFile(bytes: Uint8Array): string | undefined {
 
 /** Returns the bytes of an archive. Throws a `UsageError` if it would be too large to read back. */
 export function packWork({ files, progress }: WorkArchive): Uint8Array {
-  const entries = [
-    ...files,
-    [progressPath, JSON.stringify({ ...(progress as object), partNumbering })] as const,
-  ];
+  const entries = [...files, [progressPath, JSON.stringify(progress ?? {})] as const];
   const encoded = entries.map(([path, text]) => [path, strToU8(text)] as const);
   if (
     encoded.length > maxArchiveFiles ||

@@ -7,6 +7,7 @@ import { getChapterNumber, type PathReading } from "../course/learning-path.ts";
 import { chapterPath, chaptersRoot, exercisePath } from "../course/paths.ts";
 import { getStepNumber, listPartFiles, listStepHeadings } from "../course/rubric.ts";
 import { slugifyHeading } from "../course/slugify-heading.ts";
+import type { LearnerProgress } from "../progress/learner-progress.ts";
 import { findBlockingPart } from "../runner/layer-findings.ts";
 import { formatNextFunction } from "../runner/part-progress.ts";
 import {
@@ -17,7 +18,6 @@ import {
   type PartVerdict,
 } from "../runner/score.ts";
 import { hasLoadError } from "./failures.ts";
-import type { LearnerProgress } from "./learner-progress.ts";
 import { formatPartList } from "./path-text.ts";
 import { anyStepNotice, findLinkedStep } from "./step-progress.ts";
 import { listDueParts, type TerminalContext } from "./terminal.ts";

@@ -1,5 +1,6 @@
-import type { GradedCode } from "../compiler/part-code.ts";
 import type { HintedFailure } from "../course/hints.ts";
+import type { PartSummary } from "../progress/events.ts";
+import { findBlockingPart } from "../runner/layer-findings.ts";
 import {
   findCurrentStep,
   findPrimaryFailure,
@@ -10,28 +11,9 @@ import {
 } from "../runner/score.ts";
 import { countPassedSteps } from "./step-progress.ts";
 
-/** What is remembered about a part's latest verdict, whether the terminal or the book produced it. */
-export interface PartSummary {
-  readonly part: string;
-  readonly status: PartVerdict["status"];
-  /** The score in points. It is absent if later steps haven't run. */
-  readonly points?: number;
-  /** The number of steps that pass. It is absent if the verdict says nothing about them. */
-  readonly passedSteps?: number;
-  /** The failure that led the verdict. */
-  readonly lead: HintedFailure;
-  readonly layers: PartVerdict["layers"];
-  /** The code that was graded. Whoever records a summary adds it, since a verdict doesn't have the source. */
-  readonly code?: GradedCode;
-  /** Marks a verdict in which all that went wrong was that code didn't load, or reached the `todo` of another part. */
-  readonly isInconclusive?: true;
-  /** Marks a verdict that the learner didn't ask for, on a part that had passed with earlier code. */
-  readonly isRecheck?: true;
-}
-
 /** Reduces a verdict to what progress bars and hints need. */
 export function summarizePart(verdict: PartVerdict): PartSummary {
-  const { rubric, status, points, layers } = verdict;
+  const { rubric, status, points } = verdict;
   const lead = toHintedFailure(verdict);
   const passedSteps = countPassedSteps(verdict);
   return {
@@ -40,7 +22,7 @@ export function summarizePart(verdict: PartVerdict): PartSummary {
     ...(!hasPendingTests(verdict) && { points: points / 100 }),
     ...(passedSteps !== undefined && { passedSteps }),
     ...(isInconclusive(verdict) && { isInconclusive: true }),
-    layers,
+    blockingPart: status === "passed" ? undefined : findBlockingPart(verdict),
     lead,
   };
 }

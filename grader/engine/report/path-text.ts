@@ -2,7 +2,7 @@ import { joinWords, pluralize } from "#lib/text";
 import { bold, dim } from "#support/style.ts";
 import { wrap, wrapHanging } from "#support/wrap.ts";
 import { getChapterNumber } from "../course/learning-path.ts";
-import type { LearnerProgress } from "./learner-progress.ts";
+import type { LearnerProgress } from "../progress/learner-progress.ts";
 import { formatBar } from "./terminal.ts";
 
 /** Formats how many parts of the learner's path have passed, and their place among its chapters. */

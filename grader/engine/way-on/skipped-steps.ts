@@ -45,10 +45,13 @@ export function parseSkips(value: unknown): SkippedStep[] {
   });
 }
 
-/** Adds an archive's records to a workbook's, without repeating any. */
-export function mergeSkips(own: readonly SkippedStep[], imported: readonly SkippedStep[]): SkippedStep[] {
-  const known = own.map((skip) => JSON.stringify(skip));
-  return [...own, ...imported.filter((skip) => !known.includes(JSON.stringify(skip)))];
+/** Returns the skips that equal none of the `others`. */
+export function omitSkips(
+  skips: readonly SkippedStep[] = [],
+  others: readonly SkippedStep[] = [],
+): SkippedStep[] {
+  const known = new Set(others.map((skip) => JSON.stringify(skip)));
+  return skips.filter((skip) => !known.has(JSON.stringify(skip)));
 }
 
 /** Finds a later skip that replaced some of the same files. It must be undone first, or two designs would be mixed. */

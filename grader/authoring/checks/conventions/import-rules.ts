@@ -29,6 +29,7 @@ export const graderPackages: readonly string[] = [
   "engine/compiler",
   "engine/variants",
   "engine/way-on",
+  "engine/progress",
   "engine/testkit",
   "engine/runner",
   "engine/report",

@@ -3,7 +3,9 @@ import { useEffect, useState } from "preact/hooks";
 import { checkCode } from "#book/client/code-check.ts";
 import type { CodeCheckReply } from "#book/client/code-check-worker.ts";
 import { hasFullMarks, recheckProgress, unsavedCode } from "#book/client/progress.ts";
+import { onProgress, readScore, recordChecks, recordProgress } from "#book/client/progress-store.ts";
 import { listPartFiles, type PartRubric } from "#engine/course/rubric.ts";
+import type { LearnerEvent } from "#engine/progress/events.ts";
 import type { PartVerdict } from "#engine/runner/score.ts";
 import type { FileContents } from "../storage/file-storage.ts";
 import type { WorkspaceFiles } from "../storage/workspace-files.ts";
@@ -29,6 +31,16 @@ export function fingerprintParts(
   });
 }
 
+/** Records a grading in this page. Its results count as current until the next comparison with the code. */
+export function recordGrading(event: LearnerEvent & { type: "graded" }): void {
+  recordProgress(event);
+  const checks = event.summaries
+    .filter(({ part, code }) => code?.fingerprint === readScore(part)?.code?.fingerprint)
+    .map(({ part, code }) => [part, { fingerprint: code?.fingerprint }]);
+  recordChecks(Object.fromEntries(checks));
+  recheckProgress();
+}
+
 /** Has the scores checked after each edit. Returns a function that tells whether an edit has put a verdict in doubt. */
 export function useScoreCheck(
   workspace: WorkspaceFiles,
@@ -36,7 +48,7 @@ export function useScoreCheck(
 ): (verdict: PartVerdict | undefined) => boolean {
   const [, rerender] = useState({});
   useEffect(() => {
-    addEventListener("workbook:progress", () => rerender({}));
+    onProgress(() => rerender({}));
     workspace.onStatusChange(() => rerender({}));
   }, []);
   const texts = readOwnCode(workspace);
@@ -46,6 +58,5 @@ export function useScoreCheck(
     recheckProgress();
   }, [JSON.stringify(texts), workspace.saveFailure]);
   const isEdited = grading.kind !== "idle" && isStale(grading, workspace);
-  return (verdict) =>
-    isEdited && !(verdict?.status === "passed" && hasFullMarks(workspace.slug, verdict.rubric.part));
+  return (verdict) => isEdited && !(verdict?.status === "passed" && hasFullMarks(verdict.rubric.part));
 }

@@ -47,6 +47,8 @@ export interface FinishedGrading {
   readonly isFinal: boolean;
   /** The code that was graded. */
   readonly texts: FileContents;
+  /** When the grading began, by `Date.now`. */
+  readonly timeMs: number;
   /** The run to show for each part that passes, once it has been looked for. It is null if there is none. */
   readonly passingRuns?: { readonly [part: string]: PassingRun | null };
 }
@@ -57,6 +59,7 @@ export type GradingState =
   | {
       readonly kind: "running";
       readonly texts: FinishedGrading["texts"];
+      readonly timeMs: number;
       readonly parts: readonly PartProgress[];
       readonly isStopped?: true;
     }

@@ -4,12 +4,16 @@
  * last failure are in localStorage, because the fix may come days later.
  */
 
+import { readProgress } from "#book/client/progress-store.ts";
 import { readStoredJson, removeStored, writeBounded } from "#book/client/storage.ts";
 import type { PartRubric, Rubric } from "#engine/course/rubric.ts";
+import type { SavedResult } from "#engine/progress/record.ts";
 import { type BlockingTest, findBlockingTest } from "#engine/replay/blocking-test.ts";
 import { canRerun } from "#engine/replay/diagnosis/request.ts";
 import { describePastFailure, type PastFailure } from "#engine/replay/past-failure.ts";
+import { summarizePart } from "#engine/report/part-summary.ts";
 import { findPrimaryFailure, isLoadError, type PartVerdict } from "#engine/runner/score.ts";
+import { listVerdicts } from "../selection.ts";
 import type { FileContents } from "../storage/file-storage.ts";
 import type { WorkspaceFiles } from "../storage/workspace-files.ts";
 import type { FinishedGrading, GradingResult, GradingState } from "./request.ts";
@@ -24,6 +28,18 @@ export function snapshotCode(workspace: WorkspaceFiles): FileContents {
 export function isStale({ texts }: Pick<FinishedGrading, "texts">, workspace: WorkspaceFiles): boolean {
   const current = snapshotCode(workspace);
   return Object.keys({ ...texts, ...current }).some((file) => texts[file] !== current[file]);
+}
+
+/** Returns whether a later grading, in the terminal or another tab, has had a different result than one that has ended. */
+export function isSuperseded(state: GradingState): boolean {
+  if (state.kind === "idle" || (state.kind === "running" && !state.isStopped)) return false;
+  const describe = ({ status, points, passedSteps }: SavedResult) => [status, points, passedSteps].join();
+  return listVerdicts(state).some((verdict) => {
+    const saved = readProgress().results[verdict.rubric.part];
+    const savedMs = saved?.timeMs ?? 0;
+    const isLater = savedMs > state.timeMs && savedMs <= Date.now();
+    return saved && isLater && describe(saved) !== describe(summarizePart(verdict));
+  });
 }
 
 /** Saves a final verdict. If its runs don't all fit, it is saved with the first one, or with none. */
@@ -51,7 +67,10 @@ export function saveVerdict(state: GradingState): void {
 export function loadVerdict(rubric: Rubric): GradingState {
   try {
     const state: FinishedGrading = JSON.parse(sessionStorage.getItem(`verdict/${rubric.chapter}`) ?? "");
-    return JSON.stringify(state.result.verdict.rubric) === JSON.stringify(rubric) ? state : { kind: "idle" };
+    // A verdict without a time is from release 2.0, which had another rule for points.
+    return state.timeMs && JSON.stringify(state.result.verdict.rubric) === JSON.stringify(rubric)
+      ? state
+      : { kind: "idle" };
   } catch {
     return { kind: "idle" };
   }

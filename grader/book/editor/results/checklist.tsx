@@ -1,5 +1,5 @@
-import { countSteps, hasFullMarks } from "#book/client/progress.ts";
-import { isStepSkipped } from "#book/client/skips.ts";
+import { countSteps, hasFullMarks, isStepSkipped } from "#book/client/progress.ts";
+import { readScore } from "#book/client/progress-store.ts";
 import {
   buildChecklist,
   type ChecklistSection,
@@ -71,13 +71,13 @@ export function Checklist(props: WorkbenchModel) {
 }
 
 /** Like `countSteps`, but prefers the verdict on display. If the part passes, both counts are past the checklist's end. */
-function locateStep({ rubric: { chapter }, selection, isOutdated }: WorkbenchModel) {
+function locateStep({ selection, isOutdated }: WorkbenchModel) {
   const { part } = selection;
   const verdict = isOutdated(selection.verdict) ? undefined : selection.verdict;
-  const isPassed = verdict ? verdict.status === "passed" : hasFullMarks(chapter, part.part);
+  const isPassed = verdict ? verdict.status === "passed" : hasFullMarks(part.part);
   const passed = isPassed ? listSteps(part).length : verdict && countPassedSections(verdict);
   if (passed !== undefined) return { reached: passed, confirmed: passed };
-  return countSteps(chapter, part.part, listStepHeadings(part).length);
+  return countSteps(part.part, listStepHeadings(part).length);
 }
 
 /** Like `countPassedSteps`, but also counts the tests of the whole part, which have passed if only the costs are left. */
@@ -130,7 +130,7 @@ export function formatPartPoints(verdict: PartVerdict): string {
 }
 
 function ChecklistItem(props: WorkbenchModel & { title: string }) {
-  const { rubric, title, selection, grading: state, workspace, isOutdated } = props;
+  const { title, selection, grading: state, workspace, isOutdated } = props;
   const { part, verdict, test } = selection;
   const progress =
     state.kind === "running" ? state.parts.find(({ rubric }) => rubric.part === part.part) : undefined;
@@ -144,7 +144,7 @@ function ChecklistItem(props: WorkbenchModel & { title: string }) {
     ? result.status !== "passed" && !selection.open.includes(result)
     : liveStatus === "failed" && listSteps(part).length > 0;
   // The part may have passed in the terminal, or in another tab.
-  const savedStatus = !verdict && !progress && hasFullMarks(rubric.chapter, part.part) ? "passed" : undefined;
+  const savedStatus = !verdict && !progress && hasFullMarks(part.part) ? "passed" : undefined;
   const status =
     liveStatus === "running"
       ? liveStatus
@@ -189,7 +189,10 @@ export function CurrentHints(props: WorkbenchModel) {
   };
   const { part, verdict, test } = selection;
   const isCurrent = verdict !== undefined && !isOutdated(verdict);
+  // The latest failure may be from the terminal, which alone can rank the suspects that it has postponed.
+  const saved = verdict ? undefined : readScore(part.part);
   const failure = {
+    ...(saved && !saved.change && { ...saved.lead, isUnranked: undefined }),
     ...(verdict && showsFailure(selection) && toHintedFailure(verdict, test)),
     step: findNextSection(part, locateStep(props).reached),
   };

@@ -1,13 +1,13 @@
 import { Fragment } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { waitForProgress } from "#book/client/progress.ts";
+import { waitForScores } from "#book/client/progress.ts";
 import { highlightTypeScript } from "#book/pages/highlight-code.tsx";
 import type { PartComparison } from "#engine/report/compare-part.ts";
 
 /** Fetches the comparison, or the sentence that says why there is none. */
 async function fetchComparison(chapter: string, part: string): Promise<PartComparison | string> {
   try {
-    await waitForProgress();
+    await waitForScores();
     const response = await fetch(`./comparison/${chapter}/${part}.json`);
     return response.ok ? await response.json() : await response.text();
   } catch {

@@ -1,7 +1,7 @@
 import MarkdownIt from "markdown-it";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { hasOurCode } from "#book/client/local-api.ts";
-import { readStoredJson, writeBounded } from "#book/client/storage.ts";
+import { readProgress, recordProgress } from "#book/client/progress-store.ts";
 import { type HintedFailure, listHints, withheldEdit } from "#engine/course/hints.ts";
 import { OurEdit, type WayOnProps } from "./way-on.tsx";
 
@@ -11,31 +11,29 @@ markdown.validateLink = (url) => url.startsWith("#");
 
 /** Renders the hints that the reader has revealed for their step and its failure, and a button for the next one. */
 export function Hints({ failure, ...props }: WayOnProps & { failure: HintedFailure; isFailing: boolean }) {
-  const key = `hints/${props.part.part}`;
-  const readRevealed = () => Object.values(readStoredJson<string[]>(key) ?? []);
-  const [revealed, setRevealed] = useState(readRevealed);
+  const id = props.part.part;
+  const revealed = readProgress().hints[id] ?? [];
+  const [newest, setNewest] = useState(revealed.at(-1));
   const hints = listHints(props.part, failure, revealed).map((hint) =>
     hint.edit && !hasOurCode ? { ...hint, ...withheldEdit } : hint,
   );
   const [next, ...later] = hints.filter(({ isRevealed }) => !isRevealed);
-  const reveal = (hintKey: string) => {
-    // Another tab may have revealed hints in the meantime.
-    const hintKeys = [...readRevealed(), hintKey];
-    writeBounded(key, hintKeys);
-    setRevealed(hintKeys);
+  const reveal = (key: string) => {
+    recordProgress({ type: "hint-revealed", id, key });
+    setNewest(key);
   };
   // Opening the hints is a request for the first one. Our code always takes a click of its own.
   useLayoutEffect(() => {
     if (next && next === hints[0] && !next.edit) reveal(next.key);
   }, []);
   const box = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => box.current?.querySelector<HTMLElement>(".newest")?.focus(), [revealed]);
+  useLayoutEffect(() => box.current?.querySelector<HTMLElement>(".newest")?.focus(), [newest]);
   return (
     <div class="hints" ref={box}>
       {hints
         .filter(({ isRevealed }) => isRevealed)
         .map(({ label, text, edit, key: hintKey }) => (
-          <div class={hintKey === revealed.at(-1) ? "hint newest" : "hint"} key={hintKey} tabindex={-1}>
+          <div class={hintKey === newest ? "hint newest" : "hint"} key={hintKey} tabindex={-1}>
             <h3>{label}</h3>
             {edit && hasOurCode ? (
               <div>

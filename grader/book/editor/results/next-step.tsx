@@ -1,11 +1,6 @@
-import {
-  type BookPart,
-  formatReading,
-  getPartUrl,
-  getReadingUrl,
-  readPathSettings,
-} from "#book/client/course-path.ts";
+import { type BookPart, formatReading, getPartUrl, getReadingUrl } from "#book/client/course-path.ts";
 import { readPartState, readPath } from "#book/client/progress.ts";
+import { readProgress } from "#book/client/progress-store.ts";
 import { getChapterNumber } from "#engine/course/learning-path.ts";
 import type { PartRubric, Rubric } from "#engine/course/rubric.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
@@ -29,7 +24,7 @@ export function NextLinks({ rubric, part }: { readonly rubric: Rubric; readonly 
   const { chapter: slug, parts, hasConsole } = rubric;
   const path = readPath(part.part);
   // A part that a recheck finds broken becomes the latest.
-  const { latest } = readPathSettings();
+  const { latest } = readProgress().general;
   const place = readPartState(latest) === "started" ? latest : part.part;
   const next = path.findNext(place);
   const [reading] = path.listReadings(place);

@@ -1,29 +1,24 @@
 import { useEffect, useState } from "preact/hooks";
-import { getPartUrl, readPathSettings } from "#book/client/course-path.ts";
+import { getPartUrl } from "#book/client/course-path.ts";
 import { isLocalServer } from "#book/client/local-api.ts";
-import { listChangedPasses, syncProgress, waitForProgress } from "#book/client/progress.ts";
-import { selectDuePasses } from "#engine/session/recheck-passes.ts";
+import { waitForScores } from "#book/client/progress.ts";
+import { readProgress } from "#book/client/progress-store.ts";
+import { selectDueScores } from "#engine/session/recheck-passes.ts";
 import { joinWords, pluralize } from "#lib/text";
 import { type PassRecheck, recheckInBackground } from "../grading/recheck-passes.ts";
 import type { FinishedGrading, GradingState } from "../grading/request.ts";
 import { isStale } from "../grading/saved-verdict.ts";
 import type { WorkspaceFiles } from "../storage/workspace-files.ts";
 
-/** Lists the passes to recheck after a grading. There are none unless the reader's part passed with the code as it is now. */
-async function listDuePasses(workspace: WorkspaceFiles, grading: FinishedGrading) {
-  const { parts } = grading.result.verdict;
-  if (parts.every(({ status }) => status !== "passed")) return [];
-  if (isLocalServer) {
-    await workspace.flush();
-    syncProgress();
-  }
-  await waitForProgress();
-  return isStale(grading, workspace)
-    ? []
-    : selectDuePasses(parts, readPathSettings().latest, listChangedPasses);
+/** Lists the scores to recheck after a grading. There are none if the reader has edited the code since. */
+async function listDueScores(workspace: WorkspaceFiles, grading: FinishedGrading) {
+  if (isLocalServer) await workspace.flush();
+  const scores = await waitForScores();
+  if (isStale(grading, workspace)) return [];
+  return selectDueScores(grading.result.verdict.parts, readProgress().general.latest, scores);
 }
 
-/** Rechecks the changed passes once a grading has ended in a pass, and returns how far that is. */
+/** Rechecks the scores that are due once a grading has ended, and returns how far that is. */
 export function usePassRecheck(workspace: WorkspaceFiles, grading: GradingState): PassRecheck | undefined {
   const [recheck, setRecheck] = useState<PassRecheck>();
   const finished = grading.kind === "done" && grading.isFinal ? grading : undefined;
@@ -32,7 +27,7 @@ export function usePassRecheck(workspace: WorkspaceFiles, grading: GradingState)
     if (!finished) return;
     let isCurrent = true;
     const update = (latest?: PassRecheck) => isCurrent && setRecheck(latest);
-    listDuePasses(workspace, finished)
+    listDueScores(workspace, finished)
       .then((due) => recheckInBackground(due, update))
       .then(update, (error) => {
         // The parts still count, and the next pass tries again.

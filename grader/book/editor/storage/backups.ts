@@ -1,6 +1,6 @@
 /* The backups that the browser keeps: all of a hosted book's, and those that `npm start` couldn't take. */
 
-import { listSkips } from "#book/client/skips.ts";
+import { listSkips } from "#book/client/progress-store.ts";
 import {
   listStoredKeys,
   readStored,

@@ -1,23 +1,9 @@
 /* Exports and imports the reader's work, as an archive that `npm run pack` and `npm run unpack` use too. */
-import { course, readPathSettings, savePathSettings } from "#book/client/course-path.ts";
+import { course } from "#book/client/course-path.ts";
 import { isLocalServer } from "#book/client/local-api.ts";
-import { adoptScores, listSavedScores } from "#book/client/progress.ts";
-import { showPuzzleProgress } from "#book/client/puzzle-progress.ts";
-import { listSkips, saveSkips } from "#book/client/skips.ts";
-import {
-  listStoredKeys,
-  readStored,
-  readStoredJson,
-  removeStored,
-  writeStored,
-} from "#book/client/storage.ts";
-import {
-  browserKeys,
-  mergeProgress,
-  parseArchivedProgress,
-  parseWorkProgress,
-  type WorkProgress,
-} from "#book/server/work-progress.ts";
+import { recheckProgress, waitForScores } from "#book/client/progress.ts";
+import { readProgress, recordProgress } from "#book/client/progress-store.ts";
+import { removeStored, writeStored } from "#book/client/storage.ts";
 import {
   decodeWorkFile,
   describeNameClash,
@@ -27,6 +13,7 @@ import {
   packWork,
   unpackWork,
 } from "#engine/course/work-archive.ts";
+import { planProgressImport } from "#engine/progress/transfer.ts";
 import { pluralize } from "#lib/text";
 import { readBrowserFiles } from "./file-storage.ts";
 import { WorkspaceFiles } from "./workspace-files.ts";
@@ -48,18 +35,6 @@ export async function exportWork(): Promise<void> {
   URL.revokeObjectURL(link.href);
 }
 
-function readProgress(): WorkProgress {
-  const keys = listStoredKeys("").filter((key) => browserKeys.test(key));
-  return parseWorkProgress({
-    scores: listSavedScores(),
-    skips: listSkips(),
-    path: readPathSettings(),
-    quiz: readStoredJson("quiz-progress"),
-    reading: readStoredJson("reading"),
-    browser: Object.fromEntries(keys.map((key) => [key, readStored(key)])),
-  });
-}
-
 /** Imports an archive, or source files of the open chapter, and tells the reader what has changed. */
 export async function importWork({ slug }: WorkspaceFiles, uploads: readonly File[]): Promise<void> {
   if (uploads.length === 0) return;
@@ -73,14 +48,13 @@ export async function importWork({ slug }: WorkspaceFiles, uploads: readonly Fil
   const imported: string[] = [];
   for (const { workspace, file, text, path } of plan.changes)
     if (await workspace.replace(file, text, "before the import")) imported.push(path);
-  const kept = plan.progress ? await addProgress(plan.progress) : [];
+  const kept = plan.progress === undefined ? [] : await addProgress(plan.progress);
   const failure = plan.changes.find(({ workspace }) => workspace.saveFailure)?.workspace.saveFailure;
   const lines = [
     `Imported ${pluralize(imported.length, "changed file")}${plan.progress ? " and the progress" : ""}.`,
     ...(failure ? [`${failure} The files will be gone when you leave this page.`] : []),
     ...plan.skipped,
     ...kept,
-    ...(plan.progress?.notes ?? []),
     ...imported,
   ];
   alert(lines.join("\n"));
@@ -94,7 +68,8 @@ async function planImport(slug: string, uploads: readonly File[]) {
   if (new Set([...saved, ...files.keys()]).size > maxArchiveFiles / 2)
     throw new Error(`The book can hold at most ${maxArchiveFiles / 2} files.`);
   const changes: { workspace: WorkspaceFiles; file: string; text: string; path: string }[] = [];
-  let length = JSON.stringify(progress ?? {}).length;
+  // Each entry of the progress is stored under a longer key than it has in the archive.
+  let length = 3 * JSON.stringify(progress ?? {}).length;
   for (const [path, text] of files) {
     const [, folder = "", file = ""] = /^exercises\/(?:([^/]+)\/)?(.*)$/.exec(path) ?? [];
     const workspace = await WorkspaceFiles.open(folder);
@@ -112,7 +87,7 @@ async function planImport(slug: string, uploads: readonly File[]) {
     throw new Error(
       "Your browser's storage for this site has no room for it. In a clone, use npm run unpack.",
     );
-  return { changes, skipped, progress: progress === undefined ? undefined : parseArchivedProgress(progress) };
+  return { changes, skipped, progress };
 }
 
 function hasRoom(length: number): boolean {
@@ -142,22 +117,11 @@ async function readUploads(slug: string, uploads: readonly File[]): Promise<Retu
   return { files, skipped: [] };
 }
 
-/** Adds imported progress to this browser's. Returns a sentence for each repair of a puzzle that it leaves out. */
-async function addProgress(imported: WorkProgress): Promise<string[]> {
-  const own = readProgress();
-  const { path, quiz, reading, skips } = mergeProgress(own, imported);
-  await saveSkips(skips);
-  savePathSettings(path);
-  writeStored("quiz-progress", quiz);
-  writeStored("reading", reading);
-  const notes: string[] = [];
-  for (const [key, text] of Object.entries(imported.browser)) {
-    const [, puzzle] = /^puzzle-code\/(\d\d\/[\w-]+)$/.exec(key) ?? [];
-    if (own.browser[key] === undefined) writeStored(key, text);
-    else if (puzzle && own.browser[key] !== text)
-      notes.push(`Kept this browser's repair of the puzzle ${puzzle}.`);
-  }
-  showPuzzleProgress();
-  await adoptScores(imported.scores);
+/** Adds an archive's progress, once its files are in place. Returns a sentence for whatever it leaves out. */
+async function addProgress(archived: unknown): Promise<string[]> {
+  const scores = await waitForScores();
+  const { event, notes } = planProgressImport(archived, readProgress(), scores);
+  if (!recordProgress(event)) notes.push("This browser couldn't store the progress, so keep the archive.");
+  recheckProgress();
   return notes;
 }

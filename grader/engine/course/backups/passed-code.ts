@@ -16,7 +16,7 @@ export function findCodePass(
     part,
     status,
     passedSteps = 0,
-  }: { readonly part: string; readonly status: string; readonly passedSteps?: number },
+  }: { readonly part: string; readonly status: string; readonly passedSteps?: number | undefined },
   stepsBefore = 0,
 ): CodePass | undefined {
   if (status === "passed") return { part };

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { writeFileAtomic } from "#support/files.ts";
 import { readFiles } from "../compiler/compile-folder.ts";
 import { isSafeToParse } from "../compiler/parser-trial.ts";
-import { ChapterCode, type CodeChange, detectCodeChange, type GradedCode } from "../compiler/part-code.ts";
+import { ChapterCode, type CodeChange, detectCodeChange } from "../compiler/part-code.ts";
 import {
   listChapters,
   loadPartOutlines,
@@ -13,42 +13,15 @@ import {
   readPristineStubs,
 } from "../course/chapters.ts";
 import { getChapterImports, listLayerSlugs, toLayerFiles } from "../course/layers.ts";
-import {
-  findLatestPart,
-  getChapterNumber,
-  isOptionalPart,
-  LearningPath,
-  type PartState,
-  type PathSettings,
-  pathChoices,
-} from "../course/learning-path.ts";
+import { getChapterNumber, isOptionalPart, LearningPath, type PartState } from "../course/learning-path.ts";
 import { exercisePath, statePath } from "../course/paths.ts";
-import { getPartState, keepsPass } from "./part-state.ts";
-import type { PartSummary } from "./part-summary.ts";
-import { ProgressStore } from "./progress-store.ts";
-
-/** Returns the path of the file that holds the `PathSettings`. */
-export const getPathSettingsFile = (root: string) => statePath(root, "path.json");
-
-/** Reads the settings. A missing or damaged file means the main path. */
-export function readPathSettings(root: string): PathSettings {
-  try {
-    const { choice, latest } = JSON.parse(readFileSync(getPathSettingsFile(root), "utf8"));
-    return { choice: pathChoices.find((known) => known === choice), latest };
-  } catch {
-    return {};
-  }
-}
-
-/** Changes some of the settings, and keeps the others. */
-export function updatePathSettings(root: string, change: PathSettings): void {
-  writeFileAtomic(getPathSettingsFile(root), `${JSON.stringify({ ...readPathSettings(root), ...change })}\n`);
-}
+import { type CheckedScore, getPartState } from "./part-state.ts";
+import { readProgress } from "./progress-file.ts";
 
 /** Returns a function that tells whether the learner's path leaves out a part. See `isOptionalPart`. */
 export function createOptionalCheck(root: string): (part: string) => boolean {
   const definition = readPathDefinition(root);
-  const { choice } = readPathSettings(root);
+  const { choice } = readProgress(root).general;
   return (part) => isOptionalPart(part, definition, choice);
 }
 
@@ -66,30 +39,9 @@ export function readLearnerCode(root: string, slug: string): ChapterCode {
   return new ChapterCode(Object.assign(read(slug), ...layers), readPristineStubs(root, slug), slug);
 }
 
-/** Saves the verdicts of one grading, and which part the learner is working on. */
-export function recordSummaries(root: string, graded: readonly PartSummary[]): void {
-  const store = new ProgressStore(root);
-  const summaries = graded.filter(
-    (summary) =>
-      store.getStatus(summary.part) !== "passed" || !keepsPass(summary, store.getGradedCode(summary.part)),
-  );
-  const scores = store.listScores();
-  const latest = findLatestPart(summaries, (id) => scores.find(({ part }) => part === id)?.points);
-  // Every open page fetches the settings again when their file is written.
-  if (latest !== undefined && latest !== readPathSettings(root).latest) updatePathSettings(root, { latest });
-  store.record(summaries);
-}
-
-/** A part's latest score, and whether it still describes the code. */
-export type CheckedScore = ReturnType<ProgressStore["listScores"]>[number] & {
-  readonly change?: CodeChange | undefined;
-  readonly code?: GradedCode | undefined;
-};
-
 /** Returns the latest score of each part, after comparing the code that earned it with the code in exercises/. */
-export function listCheckedScores(root: string): CheckedScore[] {
-  const store = new ProgressStore(root);
-  const scores = store.listScores();
+export function listCheckedScores(root: string, { results } = readProgress(root)): CheckedScore[] {
+  const scores = Object.entries(results).map(([part, result]) => ({ ...result, part }));
   const known = readChecks(root);
   const checks: CodeChecks = {};
   const checked = listChapters(root).flatMap((slug) => {
@@ -97,18 +49,22 @@ export function listCheckedScores(root: string): CheckedScore[] {
     return scores
       .filter(({ part }) => slug.startsWith(getChapterNumber(part)))
       .map((score) => {
-        if (score.status === undefined || score.status === "not-started") return score;
+        if (score.status === "not-started") return score;
         code ??= readLearnerCode(root, slug);
-        const graded = store.getGradedCode(score.part);
+        const graded = score.code;
         const tested = getChapterImports(slug).testedExports?.[score.part];
         const key = JSON.stringify([score.part, graded?.fingerprint, code.textHash, tested]);
         const change = key in known ? (known[key] ?? undefined) : detectCodeChange(code, score.part, graded);
         checks[key] = change ?? null;
-        return { ...score, change, code: graded };
+        return { ...score, change };
       });
   });
-  if (Object.keys(checks).some((key) => !(key in known)))
-    writeFileAtomic(getChecksFile(root), JSON.stringify(checks));
+  try {
+    if (Object.keys(checks).some((key) => !(key in known)))
+      writeFileAtomic(getChecksFile(root), JSON.stringify(checks));
+  } catch {
+    // The file only saves time, and the book must open even if the disk is full.
+  }
   return checked;
 }
 
@@ -137,7 +93,7 @@ export interface LearnerProgress {
 
 /** Loads the learner's progress along the path that they have chosen. */
 export async function loadLearnerProgress(root: string): Promise<LearnerProgress> {
-  const { choice, latest } = readPathSettings(root);
+  const { choice, latest } = readProgress(root).general;
   const scores = listCheckedScores(root);
   const findPartState = (id: string) => getPartState(scores.find(({ part }) => part === id));
   const course = await loadPartOutlines(root);

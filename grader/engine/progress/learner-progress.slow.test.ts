@@ -5,8 +5,9 @@ import { readPristineStubs } from "../course/chapters.ts";
 import { listLayerSlugs } from "../course/layers.ts";
 import { exercisePath, projectRoot, solutionPath, suitePath } from "../course/paths.ts";
 import { withTempFolder } from "../course/temp-folder.ts";
-import { listCheckedScores, readLearnerCode, recordSummaries } from "./learner-progress.ts";
+import { listCheckedScores, readLearnerCode } from "./learner-progress.ts";
 import { getPartState } from "./part-state.ts";
+import { recordProgress } from "./progress-file.ts";
 
 test("a pass follows the code of the layers that it ran on", () =>
   withTempFolder(async (root) => {
@@ -19,13 +20,17 @@ test("a pass follows the code of the layers that it ran on", () =>
     };
     const pass = () => {
       const code = fingerprintPart(readLearnerCode(root, slug), "19.2", ["router.ts"]);
-      recordSummaries(root, [{ part: "19.2", status: "passed", lead: {}, layers: [], code }]);
+      return recordProgress(root, {
+        type: "graded",
+        summaries: [{ part: "19.2", status: "passed", code }],
+        timeMs: Date.now(),
+      });
     };
     const readPartState = () => getPartState(listCheckedScores(root)[0]);
     for (const file of ["rubric.ts", "stubs.json"])
       cpSync(suitePath(projectRoot, slug, file), suitePath(root, slug, file));
     [slug, ...listLayerSlugs(slug)].forEach(solve);
-    pass();
+    await pass();
     for (const [chapter, file] of [
       ["05-partitioning", "ring.ts"],
       ["12-raft", "log.ts"],
@@ -41,7 +46,7 @@ test("a pass follows the code of the layers that it ran on", () =>
     }
     // Neither a file that isn't imported nor a layer that has a substitute can matter, until that layer is finished.
     reset("12-raft");
-    pass();
+    await pass();
     for (const file of ["05-partitioning/range.ts", "12-raft/log.ts"])
       appendFileSync(exercisePath(root, file), "fail();");
     expect(readPartState()).toBe("passed");

@@ -1,0 +1,196 @@
+/*
+ * Gives a page the record of progress (see engine/progress). Under `npm start`, the server has the record, and the page sends
+ * it events. A hosted book keeps it in localStorage. That has no transactions, so each entry has a key of its own, and a tab
+ * writes only the entries that it has changed.
+ */
+import type { CodeChange } from "#engine/compiler/part-code.ts";
+import { applyEvents, type LearnerEvent } from "#engine/progress/events.ts";
+import { convertOldStorage } from "#engine/progress/old-formats.ts";
+import type { CheckedScore } from "#engine/progress/part-state.ts";
+import {
+  formatDamageNotice,
+  type ProgressRecord,
+  parseJsonOrNull,
+  parseProgress,
+} from "#engine/progress/record.ts";
+import { isLocalServer, onFileSaved } from "./local-api.ts";
+import { listStoredKeys, readStored, readStoredJson, removeStored, writeStored } from "./storage.ts";
+
+/** How each part's code differs from the code with a fingerprint. In a hosted book, `work` identifies what was compared. */
+type PartChecks = {
+  [part: string]: {
+    fingerprint: number | undefined;
+    change?: CodeChange | undefined;
+    work?: number | undefined;
+  };
+};
+
+const entryPrefix = "progress/";
+const checksKey = "progress-checks";
+const convertedKey = "progress-converted";
+const unsentPrefix = "progress-unsent/";
+const unsentKey = `${unsentPrefix}${Date.now()}-${Math.random()}`;
+
+let { progress } = parseProgress({});
+let checks: PartChecks = {};
+/** The events that the server hasn't acknowledged. They are also in localStorage, from which the next page recovers them. */
+let unsent: LearnerEvent[] = [];
+
+/** Returns the record. */
+export const readProgress = (): ProgressRecord => progress;
+
+/** Returns the skips, oldest first. */
+export const listSkips = () => progress.general.skips ?? [];
+
+/** Returns a part's latest result, and how its code has changed since. */
+export function readScore(part: string): (CheckedScore & Pick<PartChecks[string], "work">) | undefined {
+  const result = progress.results[part];
+  const check = checks[part]?.fingerprint === result?.code?.fingerprint ? checks[part] : undefined;
+  return result && { ...result, part, change: check ? check.change : "unverified", work: check?.work };
+}
+
+/** Calls a function whenever the progress may have changed. Returns a function that unsubscribes. */
+export function onProgress(listener: () => void): () => void {
+  addEventListener("workbook:progress", listener);
+  return () => removeEventListener("workbook:progress", listener);
+}
+
+const announce = () => dispatchEvent(new Event("workbook:progress"));
+
+/** Loads the record, adds what release 2.0 left in this browser, and follows the terminal and other tabs from then on. */
+export function openProgress(parts: Parameters<typeof convertOldStorage>[1]): void {
+  if (isLocalServer) {
+    ({ progress, checks } = JSON.parse(document.getElementById("served-progress")?.textContent ?? ""));
+    for (const key of listStoredKeys(unsentPrefix)) {
+      const events = Object.values(readStoredJson<LearnerEvent[]>(key) ?? []);
+      removeStored(key);
+      events.forEach(recordProgress);
+    }
+    addEventListener("workbook:report", syncProgress);
+    // An edit can take a pass away, and undoing it brings the pass back.
+    onFileSaved(syncProgress);
+  } else addEventListener("storage", ({ key }) => (key?.startsWith("progress") ?? true) && syncProgress());
+  // A page that the Back button restores has missed the events in between.
+  addEventListener("pageshow", ({ persisted }) => persisted && syncProgress());
+  syncProgress();
+  if (readStored(convertedKey)) return;
+  // Under `npm start`, the other keys only mirrored the files of whichever clone last used this port.
+  const keys = listStoredKeys("").filter((key) => !isLocalServer || /^(puzzle|predictions|hints)/.test(key));
+  const old = convertOldStorage(Object.fromEntries(keys.map((key) => [key, readStored(key)])), parts);
+  if (
+    recordProgress({ type: "imported", progress: old.progress, currentParts: Object.keys(progress.results) })
+  )
+    writeStored(convertedKey, "yes");
+}
+
+/** Applies an event, and shows the result at once. Returns whether the browser could store it. */
+export function recordProgress(event: LearnerEvent): boolean {
+  if (!isLocalServer) loadEntries();
+  const before = progress;
+  try {
+    progress = applyEvents(before, [event], Date.now());
+  } catch (error) {
+    // A worker's verdict or a recovered event may be malformed.
+    console.warn(error);
+    return false;
+  }
+  const isStored = isLocalServer ? send(event) : saveEntries(toEntries(before));
+  announce();
+  return isStored;
+}
+
+/** Saves the outcome of comparing some parts' code with their results. */
+export function recordChecks(latest: PartChecks): void {
+  checks = { ...checks, ...latest };
+  if (!isLocalServer) writeStored(checksKey, checks);
+  announce();
+}
+
+function send(event: LearnerEvent): boolean {
+  // Each keystroke in a repair has its whole text.
+  if (event.type === "repair-edited")
+    unsent = unsent.filter((old) => old.type !== event.type || old.id !== event.id);
+  unsent = [...unsent, event];
+  syncProgress();
+  return writeStored(unsentKey, unsent);
+}
+
+/** Requests go one at a time, so that an old reply never replaces a newer one. */
+let lastRequest = Promise.resolve(true);
+let isRequestQueued = false;
+
+/** Sends any unsent events, and gets the latest record. Resolves to false if the local server didn't take them. */
+export async function syncProgress(): Promise<boolean> {
+  if (!isLocalServer) {
+    loadEntries();
+    announce();
+  } else if (!isRequestQueued) {
+    isRequestQueued = true;
+    lastRequest = lastRequest.then(exchangeWithServer).catch(() => false);
+  }
+  return await lastRequest;
+}
+
+async function exchangeWithServer(): Promise<boolean> {
+  isRequestQueued = false;
+  const sent = unsent;
+  const body = JSON.stringify(sent);
+  // A browser refuses to keep a large request alive.
+  const post = { method: "POST", body, keepalive: body.length < 16_000 };
+  const response = await fetch("./progress.json", sent.length > 0 ? post : {});
+  if (!response.ok) return false;
+  const served = await response.json();
+  unsent = unsent.filter((event) => !sent.includes(event));
+  if (unsent.length > 0) writeStored(unsentKey, unsent);
+  else {
+    removeStored(unsentKey);
+    ({ progress, checks } = served);
+    announce();
+  }
+  return true;
+}
+
+type StoredEntries = ReadonlyMap<string, string | undefined>;
+
+function toEntries(record: ProgressRecord): StoredEntries {
+  return new Map(
+    Object.entries(record).flatMap(([name, table]) =>
+      Object.entries(table).map(([key, entry]) => [`${entryPrefix}${name}/${key}`, JSON.stringify(entry)]),
+    ),
+  );
+}
+
+/** Stores the entries that differ from `before`, and returns whether they all fit. */
+function saveEntries(before: StoredEntries): boolean {
+  const after = toEntries(progress);
+  for (const key of before.keys()) if (after.get(key) === undefined) removeStored(key);
+  return [...after]
+    .map(([key, text]) => !text || text === before.get(key) || writeStored(key, text))
+    .every(Boolean);
+}
+
+function loadEntries(): void {
+  const stored = new Map(listStoredKeys(entryPrefix).map((key) => [key, readStored(key)]));
+  const tables = Object.keys(progress).map((name) => {
+    const prefix = `${entryPrefix}${name}/`;
+    const entries = [...stored].filter(([key, text]) => key.startsWith(prefix) && text !== undefined);
+    return [
+      name,
+      Object.fromEntries(entries.map(([key, text]) => [key.slice(prefix.length), parseJsonOrNull(text)])),
+    ];
+  });
+  const parsed = parseProgress(Object.fromEntries(tables));
+  progress = parsed.progress;
+  checks = readStoredJson(checksKey) ?? {};
+  if (!parsed.isDamaged) return;
+  const backupKey = `damaged-progress/${Date.now()}`;
+  const valid = toEntries(progress);
+  progress.general.notice = formatDamageNotice(`this browser's storage, under “${backupKey}”`);
+  if (
+    writeStored(
+      backupKey,
+      [...stored].filter(([key]) => !valid.has(key)),
+    )
+  )
+    saveEntries(stored);
+}

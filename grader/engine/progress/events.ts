@@ -1,0 +1,225 @@
+/* The rules for updating the record, which the terminal, the local server and a hosted book all use. */
+import type { HintedFailure, StepChoice } from "../course/hints.ts";
+import { findLatestPart, type PathChoice } from "../course/learning-path.ts";
+import { omitSkips, type SkippedStep } from "../way-on/skipped-steps.ts";
+import { type ProgressRecord, parseProgress, type SavedResult } from "./record.ts";
+import { nextReview } from "./reviews.ts";
+
+/** A part's verdict, reduced to what progress needs. Whoever records it adds the `code`, which a verdict doesn't have. */
+export interface PartSummary extends SavedResult {
+  readonly part: string;
+  /** Marks a verdict in which all that went wrong was that code didn't load, or reached the `todo` of another part. */
+  readonly isInconclusive?: true;
+  /** Marks a verdict that the learner didn't ask for. */
+  readonly isRecheck?: true;
+}
+
+/** Something that a learner has done. A page that closes before the server replies sends it again, so a repeat must be harmless. */
+export type LearnerEvent =
+  | { type: "graded"; summaries: readonly PartSummary[]; timeMs: number }
+  | { type: "step-passed" | "step-edited"; part: string; step: number }
+  | { type: "suspects-ranked"; part: string; suspects: HintedFailure["suspects"] }
+  | { type: "hint-revealed"; id: string; key: string }
+  | { type: "skip-offered"; part: string; offer: string }
+  | { type: "skipped" | "skip-undone"; skip: SkippedStep }
+  | { type: "reset"; part: string }
+  | { type: "path-chosen"; choice: PathChoice }
+  | { type: "section-read"; id: string; sectionCount: number }
+  | { type: "predicted"; id: string; answer: string }
+  | { type: "quiz-answered"; id: string; isRight: boolean; day: string }
+  | { type: "puzzle-won"; id: string; moves: number }
+  | { type: "repair-edited"; id: string; repair: ProgressRecord["repairs"][string] }
+  | { type: "repair-checked"; id: string; isRepaired: boolean; attack?: string | undefined }
+  | { type: "imported"; progress: ProgressRecord; currentParts: readonly string[] }
+  | { type: "notice-dismissed" };
+
+/**
+ * Returns the record as it is after some events, and leaves the given one alone.
+ *
+ * @throws Error if an event is malformed, so that it never damages a stored record.
+ */
+export function applyEvents(
+  before: ProgressRecord,
+  events: readonly LearnerEvent[],
+  nowMs: number,
+): ProgressRecord {
+  const draft = structuredClone(before);
+  for (const event of events) apply(draft, event, nowMs);
+  const { progress, isDamaged } = parseProgress(draft);
+  if (isDamaged)
+    throw new Error(
+      `Progress wasn't recorded, because an event is malformed: ${events.map(({ type }) => type)}.`,
+    );
+  return progress;
+}
+
+function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void {
+  const { results, places, general } = draft;
+  switch (event.type) {
+    case "graded":
+      addResults(draft, event.summaries, event.timeMs, nowMs);
+      break;
+    case "step-passed":
+      patch(places, event.part, { passedSteps: Math.max(event.step, places[event.part]?.passedSteps ?? 0) });
+      break;
+    case "step-edited":
+      patch(places, event.part, { editedStep: event.step });
+      general.latest = event.part;
+      break;
+    case "suspects-ranked":
+      setLead(draft, event.part, {
+        ...results[event.part]?.lead,
+        suspects: event.suspects,
+        isUnranked: undefined,
+      });
+      break;
+    case "hint-revealed":
+      addHints(draft, event.id, [event.key]);
+      break;
+    case "skip-offered":
+      patch(places, event.part, { offer: event.offer });
+      break;
+    case "skipped":
+      general.skips = [...omitSkips(general.skips, [event.skip]), event.skip];
+      moveToStep(draft, event.skip.part, event.skip.step === "whole" ? "whole" : event.skip.step + 1);
+      break;
+    case "skip-undone":
+      general.skips = omitSkips(general.skips, [event.skip]);
+      moveToStep(draft, event.skip.part, event.skip.step);
+      break;
+    case "reset":
+      general.skips = general.skips?.filter(({ part }) => part !== event.part);
+      moveToStep(draft, event.part, 1);
+      break;
+    case "path-chosen":
+      general.choice = event.choice;
+      break;
+    case "section-read":
+      draft.reading[event.id] = event.sectionCount;
+      break;
+    case "predicted":
+      draft.predictions[event.id] = event.answer;
+      break;
+    case "quiz-answered":
+      draft.quiz[event.id] = nextReview(draft.quiz[event.id], event.isRight, event.day);
+      break;
+    case "puzzle-won":
+      addWin(draft, event.id, event.moves);
+      break;
+    case "repair-edited":
+      if (!isOvertaken(event.repair.timeMs, draft.repairs[event.id], nowMs))
+        draft.repairs[event.id] = event.repair;
+      break;
+    case "repair-checked":
+      patch(draft.puzzles, event.id, {
+        isRepaired: event.isRepaired,
+        ...(event.attack && { attack: event.attack }),
+      });
+      break;
+    case "imported":
+      merge(draft, event.progress, event.currentParts);
+      break;
+    case "notice-dismissed":
+      general.notice = undefined;
+      break;
+    default:
+      throw new Error(`Progress has no event ${JSON.stringify(event satisfies never)}.`);
+  }
+}
+
+function patch<Entry>(table: { [key: string]: Entry }, key: string, change: NoInfer<Entry>): void {
+  table[key] = { ...table[key], ...change };
+}
+
+/** Returns whether something newer is on record. A time in the future comes from a wrong clock, and holds nothing back. */
+function isOvertaken(timeMs = 0, saved: Pick<SavedResult, "timeMs"> | undefined, nowMs: number): boolean {
+  const savedMs = saved?.timeMs ?? 0;
+  return timeMs < savedMs && savedMs <= nowMs;
+}
+
+function addResults(
+  draft: ProgressRecord,
+  graded: readonly PartSummary[],
+  timeMs: number,
+  nowMs: number,
+): void {
+  const { results, places, general } = draft;
+  const summaries = graded.filter(
+    (summary) =>
+      !isOvertaken(timeMs, results[summary.part], nowMs) && !keepsPass(summary, results[summary.part]),
+  );
+  // Replacing the points of release 2.0 says nothing about what the learner is working on.
+  const isRegrade = ({ part, isRecheck }: PartSummary) => isRecheck && results[part]?.needsRegrade;
+  const worked = summaries.filter((summary) => !isRegrade(summary));
+  general.latest = findLatestPart(worked, (part) => results[part]?.points) ?? general.latest;
+  for (const summary of summaries) {
+    const { part, status, passedSteps, code } = summary;
+    const saved = results[part];
+    const isRepeat = code && code.fingerprint === saved?.code?.fingerprint && status === saved.status;
+    const points = summary.points ?? (isRepeat ? saved.points : undefined);
+    results[part] = { ...summary, points, timeMs: isRegrade(summary) ? saved?.timeMs : timeMs };
+    if (passedSteps !== undefined || status === "passed")
+      patch(places, part, { passedSteps, movedTo: undefined });
+    if (status === "passed" || status === "not-started") patch(places, part, { editedStep: undefined });
+  }
+}
+
+/**
+ * Returns whether a pass stays on record in spite of a new verdict. A typo or a half-written function in a shared file
+ * is normal during a later lesson, so the part stays "changed", without its tick, until a recheck decides.
+ */
+function keepsPass(
+  { isInconclusive, isRecheck, code }: PartSummary,
+  saved: SavedResult | undefined,
+): boolean {
+  if (saved?.status !== "passed" || !isInconclusive || isRecheck || !code || !saved.code) return false;
+  return code.fingerprint !== saved.code.fingerprint;
+}
+
+function setLead({ results }: ProgressRecord, part: string, lead: SavedResult["lead"]): void {
+  if (results[part]) results[part] = { ...results[part], lead };
+}
+
+/** Takes the learner to another step, because the part's code has been replaced. */
+function moveToStep(draft: ProgressRecord, part: string, movedTo: StepChoice): void {
+  draft.places[part] = { passedSteps: draft.places[part]?.passedSteps, movedTo };
+  setLead(draft, part, undefined);
+}
+
+function addHints({ hints }: ProgressRecord, id: string, keys: readonly string[]): void {
+  hints[id] = [...new Set([...(hints[id] ?? []), ...keys])];
+}
+
+function addWin({ puzzles }: ProgressRecord, id: string, moves: number): void {
+  patch(puzzles, id, { fewestMoves: Math.min(moves, puzzles[id]?.fewestMoves ?? moves) });
+}
+
+/** Adds another record. The `currentParts` keep their results, because those still describe their code. */
+function merge(draft: ProgressRecord, other: ProgressRecord, currentParts: readonly string[]): void {
+  const { general, results, places, repairs, quiz } = draft;
+  for (const part of Object.keys({ ...other.results, ...other.places })) {
+    const result = other.results[part];
+    if (result && result.status !== "not-started" && !currentParts.includes(part)) {
+      results[part] = result;
+      places[part] = other.places[part] ?? { passedSteps: result.passedSteps };
+    } else if (!currentParts.includes(part)) places[part] = { ...other.places[part], ...places[part] };
+  }
+  for (const [id, keys] of Object.entries(other.hints)) addHints(draft, id, keys);
+  for (const [id, { fewestMoves, ...check }] of Object.entries(other.puzzles)) {
+    if (fewestMoves !== undefined) addWin(draft, id, fewestMoves);
+    // A check belongs to the repair that it was made on.
+    if ([undefined, other.repairs[id]?.text].includes(repairs[id]?.text)) patch(draft.puzzles, id, check);
+  }
+  for (const [id, { text, beforeReset }] of Object.entries(other.repairs))
+    patch(repairs, id, {
+      text: repairs[id]?.text ?? text,
+      beforeReset: repairs[id]?.beforeReset ?? beforeReset,
+    });
+  for (const [id, review] of Object.entries(other.quiz))
+    if (review.due > (quiz[id]?.due ?? "")) quiz[id] = review;
+  draft.predictions = { ...other.predictions, ...draft.predictions };
+  draft.reading = { ...other.reading, ...draft.reading };
+  general.skips = [...(general.skips ?? []), ...omitSkips(other.general.skips, general.skips)];
+  general.choice = other.general.choice ?? general.choice;
+  general.latest = other.general.latest ?? general.latest;
+}

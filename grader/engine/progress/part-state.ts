@@ -1,0 +1,51 @@
+/* What the record says about a part. */
+import type { CodeChange } from "../compiler/part-code.ts";
+import { listHints, type OfferedHint } from "../course/hints.ts";
+import type { PartState } from "../course/learning-path.ts";
+import type { PartRubric } from "../course/rubric.ts";
+import { findNextSection } from "../course/step-hints.ts";
+import type { ProgressRecord, SavedResult } from "./record.ts";
+
+/** A part's latest result, and how its code has changed since. */
+export interface CheckedScore extends SavedResult {
+  readonly part: string;
+  readonly change?: CodeChange | undefined;
+}
+
+/** Returns how far the learner is with a part that has this score, or that has none. */
+export function getPartState(score: CheckedScore | undefined): PartState {
+  const { status = "not-started", change } = score ?? {};
+  if (status === "not-started" || change === "reset") return "untouched";
+  if (status !== "passed") return "started";
+  return change ? "changed" : "passed";
+}
+
+/** Returns the number of a part's steps that passed when it was last graded, unless it passed before they were counted. */
+export function getPassedSteps({ places, results }: ProgressRecord, part: string): number | undefined {
+  return places[part]?.passedSteps ?? (results[part]?.status === "passed" ? undefined : 0);
+}
+
+/** Returns the number of a part's first unfinished step, which is past the last step if all of them are done. */
+export function findOpenStep({ places }: ProgressRecord, part: string): number {
+  const { passedSteps = 0, movedTo = passedSteps + 1 } = places[part] ?? {};
+  return movedTo === "whole" ? Infinity : movedTo;
+}
+
+/** Lists a part's hints, given its latest failure. */
+export function listSavedHints(progress: ProgressRecord, rubric: PartRubric): OfferedHint[] {
+  const { part } = rubric;
+  const step = findNextSection(rubric, findOpenStep(progress, part) - 1);
+  return listHints(rubric, { ...progress.results[part]?.lead, step }, progress.hints[part] ?? []);
+}
+
+/**
+ * Returns the part that was graded last, among those that are started and don't pass. Within one grading, that is the
+ * first to fail a test, or else the first in progress.
+ */
+export function findLastFailure({ results }: ProgressRecord): string | undefined {
+  const parts = Object.keys(results).sort();
+  const open = ["failed", "in-progress"].flatMap((status) =>
+    parts.filter((part) => results[part]?.status === status),
+  );
+  return open.sort((a, b) => (results[b]?.timeMs ?? 0) - (results[a]?.timeMs ?? 0))[0];
+}

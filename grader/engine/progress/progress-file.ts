@@ -1,0 +1,71 @@
+/* Keeps the record in .workbook/progress.json, which the terminal and `npm start` share. */
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { hashString } from "#lib/random";
+import { displayPath, writeFileAtomic } from "#support/files.ts";
+import { type FolderLock, lockFolder } from "#support/folder-lock.mjs";
+import { UsageError } from "#support/usage-error.ts";
+import { wrapOutput } from "#support/wrap.ts";
+import { statePath } from "../course/paths.ts";
+import { applyEvents, type LearnerEvent } from "./events.ts";
+import { convertOldFiles } from "./old-formats.ts";
+import { formatDamageNotice, type ProgressRecord, parseJsonOrNull, parseProgress } from "./record.ts";
+
+/** Returns the path of the record. */
+export const getProgressPath = (root: string) => statePath(root, "progress.json");
+
+/** Reads the files of release 2.0, which stand in for the record until it is first written. */
+export function readOldProgress(root: string): ReturnType<typeof convertOldFiles> {
+  return convertOldFiles((name) =>
+    existsSync(statePath(root, name)) ? readFileSync(statePath(root, name), "utf8") : undefined,
+  );
+}
+
+/** Reads the record. If it is damaged, this copies it aside, tells the learner once, and returns its valid entries. */
+export function readProgress(root: string): ProgressRecord {
+  if (!existsSync(getProgressPath(root))) return readOldProgress(root).progress;
+  const bytes = readFileSync(getProgressPath(root));
+  const text = new TextDecoder().decode(bytes);
+  const { progress, isDamaged } = parseProgress(parseJsonOrNull(text));
+  if (!isDamaged) return progress;
+  // A reader doesn't hold the lock, so it leaves replacing the file to the next writer.
+  const backup = statePath(root, `progress-damaged-${hashString(text)}.json`);
+  const notice = formatDamageNotice(displayPath(backup));
+  if (!existsSync(backup)) {
+    writeFileAtomic(backup, bytes);
+    console.error(wrapOutput([notice]).join("\n"));
+  }
+  return { ...progress, general: { ...progress.general, notice } };
+}
+
+let lastWrite: Promise<unknown> = Promise.resolve();
+
+/** Applies events to the record while no other process can. The calls of one process take effect in order. */
+export function recordProgress(root: string, ...events: LearnerEvent[]): Promise<void> {
+  const write = lastWrite.then(async () => {
+    const lock = await waitForLock(root);
+    try {
+      const progress = applyEvents(readProgress(root), events, Date.now());
+      writeFileAtomic(getProgressPath(root), `${JSON.stringify(progress, null, 1)}\n`);
+    } finally {
+      lock.release();
+    }
+  });
+  lastWrite = write.catch(() => {});
+  return write;
+}
+
+const retryMs = 10;
+const maxWaitMs = 30_000;
+
+async function waitForLock(root: string): Promise<FolderLock> {
+  mkdirSync(statePath(root), { recursive: true });
+  for (let waitedMs = 0; waitedMs < maxWaitMs; waitedMs += retryMs) {
+    const lock = await lockFolder(statePath(root));
+    if (lock) return lock;
+    await setTimeout(retryMs);
+  }
+  throw new UsageError(
+    `Your progress wasn't saved, because another command is stuck writing ${displayPath(getProgressPath(root))}. Stop it, and try again.`,
+  );
+}

@@ -1,0 +1,62 @@
+/* The progress in an archive of work (course/work-archive.ts). */
+import type { LearnerEvent } from "./events.ts";
+import { convertOldProgress } from "./old-formats.ts";
+import { type CheckedScore, getPartState } from "./part-state.ts";
+import { type ProgressRecord, parseProgress } from "./record.ts";
+
+/** Every page and every grading reads the whole record, so an archive must not be able to inflate it. */
+const maxImportLength = 2_000_000;
+
+/** Returns the scores in some chapters. The rest of the record is no business of whoever collects a submission. */
+export function selectScores(
+  { results }: ProgressRecord,
+  slugs: readonly string[],
+): Pick<ProgressRecord, "results"> {
+  const scores = Object.entries(results)
+    .filter(
+      ([part, { status }]) =>
+        status !== "not-started" && slugs.some((slug) => slug.startsWith(part.slice(0, 2))),
+    )
+    .map(([part, { status, points, passedSteps, code, needsRegrade }]) => [
+      part,
+      { status, points, passedSteps, code, needsRegrade },
+    ]);
+  return { results: Object.fromEntries(scores) };
+}
+
+/**
+ * Validates the progress in an archive that anyone may have made. Returns the event that merges it, and a sentence for
+ * whatever is left out.
+ *
+ * @param scores The learner's own scores, checked after the archive's files were put in place.
+ */
+export function planProgressImport(
+  archived: unknown,
+  own: ProgressRecord,
+  scores: readonly CheckedScore[],
+): { event: LearnerEvent; notes: string[] } {
+  const { progress, isDamaged, notes } =
+    "scores" in Object(archived)
+      ? convertOldProgress(archived)
+      : { ...parseProgress(archived), notes: [] as string[] };
+  if (JSON.stringify(progress).length > maxImportLength)
+    return {
+      ...planProgressImport({}, own, scores),
+      notes: [`Left out the progress, because it takes over ${maxImportLength / 1e6} MB.`],
+    };
+  if (isDamaged) notes.push("Left out the parts of the progress that are damaged.");
+  // A hint would print the suspects' text, and an offer that counts as seen would let a skip go ahead unconfirmed.
+  for (const [part, result] of Object.entries(progress.results))
+    progress.results[part] = {
+      ...result,
+      lead: { anomaly: result.lead?.anomaly, hasNodes: result.lead?.hasNodes },
+    };
+  for (const [part, { offer: _, ...place }] of Object.entries(progress.places)) progress.places[part] = place;
+  for (const [id, { text }] of Object.entries(progress.repairs))
+    if (text !== undefined && text !== (own.repairs[id]?.text ?? text))
+      notes.push(
+        `Kept your repair of the puzzle ${id}. To take the archive's, press “Reset the code” there, and repeat this.`,
+      );
+  const current = scores.filter((score) => getPartState(score) !== "untouched" && !score.change);
+  return { event: { type: "imported", progress, currentParts: current.map(({ part }) => part) }, notes };
+}
