@@ -129,7 +129,7 @@ describeInBrowser("the book in a browser", () => {
       .poll(async () => (await page.getByRole("heading", { name: "Recap" }).boundingBox())?.y)
       .toBeLessThan(900);
     await expect.poll(() => page.locator("#page-title").innerText()).toBe("Recap");
-    await page.waitForFunction("localStorage.getItem('reading')?.includes('recap')");
+    await page.waitForFunction("localStorage['progress/reading/05-partitioning/recap']");
     await page.goto(`${server.base}index.html`);
     await page
       .getByText(/^(\d+ of \d+ sections read|read up to the recap)$/)

@@ -4,7 +4,7 @@ import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
 import { listLayerSlugs } from "#engine/course/layers.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 
-/** Returns a script for tests that fills localStorage as if our solutions had passed with these points, by part, in a terminal. */
+/** Returns a script for tests that fills localStorage as if our solutions had earned these points. 100 stands for a pass. */
 export function buildProgressScript(points: { readonly [part: string]: number }): string {
   const entries: { [key: string]: string } = {};
   for (const part of Object.keys(points)) {
@@ -16,7 +16,11 @@ export function buildProgressScript(points: { readonly [part: string]: number })
         entries[`work/${chapter}/${file}`] = JSON.stringify({ text });
       }
     const code = new ChapterCode(files, readPristineStubs(projectRoot, slug), slug);
-    const result = { status: "passed", points: points[part], code: fingerprintPart(code, part, []) };
+    const result = {
+      status: points[part] === 100 ? "passed" : "failed",
+      points: points[part],
+      code: fingerprintPart(code, part, []),
+    };
     entries[`progress/results/${part}`] = JSON.stringify(result);
   }
   return `Object.assign(localStorage, ${JSON.stringify(entries)})`;

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
+import { recordProgress } from "./progress-store.ts";
 import { listUngradedParts, renumberStorage } from "./renumber-storage.ts";
 import { readStoredJson, writeStored } from "./storage.ts";
 
@@ -18,7 +19,8 @@ test("storage from 1.3 loses the results of changed parts once", () => {
   expect(entries.has("hints/12.5")).toBe(false);
   expect(listUngradedParts("12-raft")).toEqual(["12.6"]);
 
-  writeStored("points/code", { "12.6": {} });
+  vi.stubGlobal("dispatchEvent", () => true);
+  recordProgress({ type: "graded", summaries: [{ part: "12.6", status: "passed" }], timeMs: 1 });
   renumberStorage();
   expect(listUngradedParts("12-raft")).toEqual([]);
   expect(readStoredJson("points/skips")).toMatchObject([{ part: "12.6" }]);

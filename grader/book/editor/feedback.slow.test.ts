@@ -164,8 +164,10 @@ describeBook("the editor's feedback", () => {
     await openChapter("14-distributed-sql");
     await page.evaluate(buildProgressScript(Object.fromEntries(parts.map((part) => [part, 100]))));
     await page.goto(`${book.base}14-distributed-sql.html?editor`);
-    const listUnconfirmed = `Object.entries(JSON.parse(localStorage["points/code"]))
-      .filter(([, basis]) => basis.change || !basis.checkedWork)`;
+    const listUnconfirmed = `${JSON.stringify(parts)}.filter((part) => {
+      const check = JSON.parse(localStorage["progress-checks"] ?? "{}")[part];
+      return !check?.work || check.change;
+    })`;
     await poll(() => page.evaluate(listUnconfirmed)).toEqual([]);
     const readScore = () => page.locator('.score[data-chapter^="19"]').first().textContent();
     await poll(readScore).toMatch(/[^?]$/);

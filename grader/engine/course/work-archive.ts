@@ -11,7 +11,7 @@ import { UsageError } from "#support/usage-error.ts";
 export interface WorkArchive {
   /** The text of each file, by a path such as "exercises/01-first-node/server.ts". */
   readonly files: ReadonlyMap<string, string>;
-  /** A `WorkProgress` when an archive is written, and unchecked JSON when one is read. */
+  /** Some tables of a `ProgressRecord` when an archive is written, and unchecked JSON when one is read. */
   readonly progress?: unknown;
 }
 

@@ -54,7 +54,7 @@ export function applyEvents(
 }
 
 function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void {
-  const { results, places, general } = draft;
+  const { places, general } = draft;
   switch (event.type) {
     case "graded":
       addResults(draft, event.summaries, event.timeMs, nowMs);
@@ -67,11 +67,7 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
       general.latest = event.part;
       break;
     case "suspects-ranked":
-      setLead(draft, event.part, {
-        ...results[event.part]?.lead,
-        suspects: event.suspects,
-        isUnranked: undefined,
-      });
+      setSuspects(draft, event.part, event.suspects);
       break;
     case "hint-revealed":
       addHints(draft, event.id, [event.key]);
@@ -111,10 +107,8 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
         draft.repairs[event.id] = event.repair;
       break;
     case "repair-checked":
-      patch(draft.puzzles, event.id, {
-        isRepaired: event.isRepaired,
-        ...(event.attack && { attack: event.attack }),
-      });
+      patch(draft.puzzles, event.id, { isRepaired: event.isRepaired });
+      if (event.attack) patch(draft.puzzles, event.id, { attack: event.attack });
       break;
     case "imported":
       merge(draft, event.progress, event.currentParts);
@@ -176,14 +170,15 @@ function keepsPass(
   return code.fingerprint !== saved.code.fingerprint;
 }
 
-function setLead({ results }: ProgressRecord, part: string, lead: SavedResult["lead"]): void {
-  if (results[part]) results[part] = { ...results[part], lead };
+function setSuspects({ results }: ProgressRecord, part: string, suspects: HintedFailure["suspects"]): void {
+  const saved = results[part];
+  if (saved) results[part] = { ...saved, lead: { ...saved.lead, suspects, isUnranked: undefined } };
 }
 
 /** Takes the learner to another step, because the part's code has been replaced. */
 function moveToStep(draft: ProgressRecord, part: string, movedTo: StepChoice): void {
   draft.places[part] = { passedSteps: draft.places[part]?.passedSteps, movedTo };
-  setLead(draft, part, undefined);
+  if (draft.results[part]) draft.results[part] = { ...draft.results[part], lead: undefined };
 }
 
 function addHints({ hints }: ProgressRecord, id: string, keys: readonly string[]): void {

@@ -29,7 +29,7 @@ export function readProgress(root: string): ProgressRecord {
   const { progress, isDamaged } = parseProgress(parseJsonOrNull(text));
   if (!isDamaged) return progress;
   // A reader doesn't hold the lock, so it leaves replacing the file to the next writer.
-  const backup = statePath(root, `progress-damaged-${hashString(text)}.json`);
+  const backup = statePath(root, `progress-damaged-${Math.abs(hashString(text))}.json`);
   const notice = formatDamageNotice(displayPath(backup));
   if (!existsSync(backup)) {
     writeFileAtomic(backup, bytes);

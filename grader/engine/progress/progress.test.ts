@@ -1,0 +1,176 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { writeFileAtomic } from "#support/files.ts";
+import { readOutput } from "#support/subprocess.ts";
+import { createTestFolder } from "#support/test-folder.ts";
+import { projectRoot, statePath } from "../course/paths.ts";
+import { applyEvents, type LearnerEvent, type PartSummary } from "./events.ts";
+import { convertOldFiles, convertOldProgress, convertOldStorage } from "./old-formats.ts";
+import { findLastFailure, findOpenStep } from "./part-state.ts";
+import { getProgressPath, readProgress, recordProgress } from "./progress-file.ts";
+import { parseProgress } from "./record.ts";
+import { planProgressImport, selectScores } from "./transfer.ts";
+
+const empty = parseProgress({}).progress;
+const nowMs = 100;
+const play = (...events: LearnerEvent[]) => applyEvents(empty, events, nowMs);
+const code = { files: ["client.ts"], fingerprint: 1, unwritten: [] };
+const grade = (timeMs: number, summary: Partial<PartSummary>): LearnerEvent => ({
+  type: "graded",
+  timeMs,
+  summaries: [{ part: "01.2", status: "failed", code, ...summary }],
+});
+const history: LearnerEvent[] = [
+  grade(1, { points: 3, passedSteps: 5, lead: { anomaly: { name: "Lost write" } } }),
+  { type: "step-edited", part: "01.4", step: 2 },
+  { type: "hint-revealed", id: "01.2", key: "question 6" },
+  { type: "skipped", skip: { part: "08.1", step: 1, replaced: { "lamport.ts": 7 } } },
+  { type: "path-chosen", choice: "whole" },
+  { type: "section-read", id: "01-first-node/recap", sectionCount: 9 },
+  { type: "predicted", id: "01-first-node/Why?", answer: "Because" },
+  { type: "quiz-answered", id: "01.1/repeats:1", isRight: true, day: "2026-12-30" },
+  { type: "puzzle-won", id: "01/seat", moves: 3 },
+  { type: "repair-edited", id: "01/seat", repair: { text: "// new", beforeReset: "// old" } },
+  { type: "repair-checked", id: "01/seat", isRepaired: true, attack: "deliver 1" },
+];
+
+describe("the rules", () => {
+  test("repeating events changes nothing", () => {
+    expect(play(...history, ...history)).toEqual(play(...history));
+  });
+
+  test("a slow grading doesn't replace one that began later, unless that one's clock was wrong", () => {
+    expect(play(grade(2, { points: 5 }), grade(1, { points: 3 })).results["01.2"]?.points).toBe(5);
+    expect(play(grade(nowMs + 1, { points: 5 }), grade(1, { points: 3 })).results["01.2"]?.points).toBe(3);
+  });
+
+  test("a stopped grading keeps the points of the same code only", () => {
+    const first = grade(1, { points: 3 });
+    expect(play(first, grade(2, {})).results["01.2"]?.points).toBe(3);
+    expect(
+      play(first, grade(2, { code: { ...code, fingerprint: 2 } })).results["01.2"]?.points,
+    ).toBeUndefined();
+  });
+
+  test("code that doesn't load leaves the learner on their step", () => {
+    expect(findOpenStep(play(grade(1, { passedSteps: 5 }), grade(2, { points: 0 })), "01.2")).toBe(6);
+  });
+
+  test("an archive carries every table, and a submission only the scores", () => {
+    const progress = play(...history);
+    for (const table of Object.values(progress)) expect(table).not.toEqual({});
+    expect(play(planProgressImport(JSON.parse(JSON.stringify(progress)), empty, []).event)).toEqual(progress);
+    expect(selectScores(progress, ["01-first-node"])).toEqual({
+      results: { "01.2": { status: "failed", points: 3, passedSteps: 5, code } },
+    });
+    expect(selectScores(progress, ["08-clocks"])).toEqual({ results: {} });
+  });
+
+  test("an import keeps the better win, and doesn't credit the learner's repair with another's check", () => {
+    const { puzzles } = play(
+      { type: "puzzle-won", id: "01/seat", moves: 5 },
+      { type: "repair-edited", id: "01/seat", repair: { text: "// mine" } },
+      { type: "imported", progress: play(...history), currentParts: [] },
+    );
+    expect(puzzles).toEqual({ "01/seat": { fewestMoves: 3 } });
+  });
+});
+
+describe("the file", () => {
+  test("two processes that write at once lose nothing", async () => {
+    const root = createTestFolder();
+    // Each one waits for the other's first event, so that they really overlap.
+    const write = (name: string) => `
+      import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+      const root = ${JSON.stringify(root)};
+      for (let i = 0; i < 50; i++) {
+        await recordProgress(root, { type: "hint-revealed", id: "01.1", key: "${name}" + i });
+        while (readProgress(root).hints["01.1"].length < 2) await new Promise((resolve) => setTimeout(resolve));
+      }`;
+    const run = (name: string) =>
+      readOutput(process.execPath, ["--import=tsx", "--input-type=module", "-e", write(name)], {
+        cwd: projectRoot,
+      });
+    await Promise.all(["a", "b"].map(run));
+    expect(readProgress(root).hints["01.1"]).toHaveLength(100);
+  });
+
+  test.each([
+    ['{ "hints": { "01.1": ["kep', ["new"]],
+    ['{ "hints": { "01.1": ["kept"], "01.2": 7 } }', ["kept", "new"]],
+  ])("the damaged record %s is set aside, with one message", async (text, hints) => {
+    const root = createTestFolder();
+    const print = vi.spyOn(console, "error").mockImplementation(() => {});
+    onTestFinished(() => print.mockRestore());
+    writeFileAtomic(getProgressPath(root), text);
+    readProgress(root);
+    await recordProgress(root, { type: "hint-revealed", id: "01.1", key: "new" });
+    const backup = readdirSync(statePath(root)).find((name) => name.includes("damaged")) as string;
+    expect(readFileSync(statePath(root, backup), "utf8")).toBe(text);
+    expect(readProgress(root).hints).toEqual({ "01.1": hints });
+    expect(print.mock.calls).toEqual([[expect.stringContaining(backup)]]);
+  });
+
+  test("a malformed event is refused, and doesn't hold up the next", async () => {
+    const root = createTestFolder();
+    await expect(recordProgress(root, grade(1, { points: -1 }))).rejects.toThrow("malformed");
+    await recordProgress(root, ...history);
+    expect(readProgress(root)).toEqual(play(...history));
+  });
+});
+
+describe("progress from release 2.0", () => {
+  const sample = JSON.parse(readFileSync(new URL("sample-release-2.0.json", import.meta.url), "utf8"));
+  const converted = {
+    files: convertOldFiles((name) => sample.files[name]),
+    hosted: convertOldStorage(
+      sample.hostedStorage,
+      ["01.1", "01.2"].map((part) => ({ part, points: 9 })),
+    ),
+    packed: convertOldProgress(sample.packed),
+    exported: convertOldProgress(sample.exported),
+  };
+
+  test.each(Object.entries(converted))(
+    "%s: full marks stay, and partial points await a regrade",
+    (_, { progress, isDamaged }) => {
+      expect(isDamaged).toBe(false);
+      expect(progress).toMatchObject({
+        results: {
+          "01.1": { status: "passed", points: 9, code: { files: ["server.ts"] } },
+          "01.2": { needsRegrade: true, passedSteps: 5 },
+        },
+        quiz: { "01.1/repeats:1": { right: 0 } },
+        general: { latest: "01.2" },
+      });
+      expect(progress.results["01.2"]?.points).toBeUndefined();
+      expect(findOpenStep(progress, "01.2")).toBe(6);
+    },
+  );
+
+  test("each format gives up the rest of what it had", () => {
+    const { files, hosted, packed, exported } = converted;
+    for (const { progress } of [files, hosted])
+      expect(progress.hints["01.2"]?.[0]).toContain("Find the last request");
+    for (const { progress } of [files, packed])
+      expect(progress).toMatchObject({
+        reading: { "01-first-node/quiz": 22 },
+        general: { choice: "whole", skips: [{ part: "08.1" }] },
+      });
+    for (const { progress } of [hosted, exported]) {
+      expect(Object.values(progress.puzzles)).toEqual([{ fewestMoves: 3, isRepaired: true }]);
+      expect(progress.repairs["01/one-seat-two-charges"]?.text).toContain("// Mine");
+      expect(Object.values(progress.predictions)).toEqual(["An error from the network"]);
+    }
+  });
+
+  test("a regrade doesn't take the learner away from their part", () => {
+    const events = [grade(10, { part: "01.4", points: 1 }), grade(11, { points: 4, isRecheck: true })];
+    const progress = applyEvents(converted.files.progress, events, nowMs);
+    expect([progress.results["01.2"]?.points, progress.general.latest, findLastFailure(progress)]).toEqual([
+      4,
+      "01.4",
+      "01.4",
+    ]);
+  });
+});
