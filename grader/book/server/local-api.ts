@@ -33,11 +33,16 @@ export function connectPage(root: string, html: string): string {
 /** Returns the record, and how each part's code has changed since its result. client/progress-store.ts reads both. */
 function readServedProgress(root: string) {
   const progress = readProgress(root);
-  const checks = listCheckedScores(root, progress).map(({ part, code, change }) => [
-    part,
-    { fingerprint: code?.fingerprint, change },
-  ]);
-  return { progress, checks: Object.fromEntries(checks) };
+  try {
+    const checks = listCheckedScores(root, progress).map(({ part, code, change }) => [
+      part,
+      { fingerprint: code?.fingerprint, change },
+    ]);
+    return { progress, checks: Object.fromEntries(checks) };
+  } catch {
+    // The book must open even if an exercise can't be read. Its scores are then unverified, and grading reports the error.
+    return { progress, checks: {} };
+  }
 }
 
 /**
