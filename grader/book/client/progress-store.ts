@@ -13,6 +13,7 @@ import {
   parseJsonOrNull,
   parseProgress,
 } from "#engine/progress/record.ts";
+import { hashString } from "#lib/random";
 import { isLocalServer, onFileSaved } from "./local-api.ts";
 import { listStoredKeys, readStored, readStoredJson, removeStored, writeStored } from "./storage.ts";
 
@@ -66,7 +67,11 @@ export function openProgress(parts: Parameters<typeof convertOldStorage>[1]): vo
       removeStored(key);
       events.forEach(recordProgress);
     }
-    addEventListener("workbook:report", syncProgress);
+    addEventListener("workbook:report", async (event) => {
+      // The change may be this page's own.
+      await lastRequest;
+      if ((event as CustomEvent).detail.hash !== hashString(JSON.stringify(progress))) syncProgress();
+    });
     // An edit can take a pass away, and undoing it brings the pass back.
     onFileSaved(syncProgress);
   } else addEventListener("storage", ({ key }) => (key?.startsWith("progress") ?? true) && syncProgress());

@@ -11,6 +11,7 @@ import { exercisePath, folders } from "#engine/course/paths.ts";
 import { listCheckedScores } from "#engine/progress/learner-progress.ts";
 import { getProgressPath, readProgress, recordProgress } from "#engine/progress/progress-file.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
+import { hashString } from "#lib/random";
 import { isFolder } from "#support/files.ts";
 import { FolderWatcher } from "#support/watch-folders.ts";
 import { toProjectPath } from "../module-paths.ts";
@@ -74,11 +75,21 @@ function watchLearnerFiles(root: string, { ws }: ViteDevServer): FolderWatcher {
       path === record || (path.startsWith(exercises) && !/^(\.|node_modules$)/.test(basename(path))),
     onChange(paths) {
       for (const path of paths) {
-        if (path === record) ws.send("workbook:report", {});
+        if (path === record) ws.send("workbook:report", { hash: hashProgress(root) });
         else ws.send("workbook:saved", { file: toProjectPath(root, path) });
       }
     },
   });
+}
+
+/** Identifies the record, so that a page which has it already needn't fetch it. */
+function hashProgress(root: string): number | undefined {
+  try {
+    return hashString(JSON.stringify(readProgress(root)));
+  } catch {
+    // The pages will ask for the record, and that request reports the error.
+    return undefined;
+  }
 }
 
 /** Returns the host name under which GitHub Codespaces forwards a port, or undefined outside a codespace. */
