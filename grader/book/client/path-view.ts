@@ -1,7 +1,7 @@
 /* Shows the reader's path: their progress, their place on it, and the links that follow it. */
 
 import { formatPartRange, getChapterNumber, type LearningPath } from "#engine/course/learning-path.ts";
-import { findOpenStep } from "#engine/progress/part-state.ts";
+import { findResumeStep } from "#engine/progress/part-state.ts";
 import { allParts, type BookPart, formatReading, getPartUrl, getReadingUrl } from "./course-path.ts";
 import { readProgress, readScore } from "./progress-store.ts";
 import { hasRead, hasReadCore } from "./reading-progress.ts";
@@ -51,14 +51,10 @@ export function showPath(path: BookPath, isStarted: boolean): void {
   }
 }
 
-/** Returns the address of the step that the reader was on. They may have typed in a later one than they have graded. */
+/** Returns the address of the step that the reader was on. */
 function getResumeUrl(next: BookPart): string {
   const { chapter, part, stepCount = 0 } = next;
-  const progress = readProgress();
-  const step = Math.min(
-    stepCount,
-    Math.max(findOpenStep(progress, part), progress.places[part]?.editedStep ?? 0),
-  );
+  const step = Math.min(stepCount, findResumeStep(readProgress(), part));
   return step > 1 && readScore(part)?.change !== "reset"
     ? `./${chapter}.html#${part}-step-${step}`
     : getPartUrl(next);

@@ -15,7 +15,15 @@ import {
 } from "#engine/progress/record.ts";
 import { hashString } from "#lib/random";
 import { isLocalServer, onFileSaved } from "./local-api.ts";
-import { listStoredKeys, readStored, readStoredJson, removeStored, writeStored } from "./storage.ts";
+import {
+  isUnstored,
+  listStoredKeys,
+  readStored,
+  readStoredJson,
+  removeStored,
+  retryUnstored,
+  writeStored,
+} from "./storage.ts";
 
 /** How each part's code differs from the code with a fingerprint. In a hosted book, `work` identifies what was compared. */
 type PartChecks = {
@@ -36,6 +44,7 @@ let { progress } = parseProgress({});
 let checks: PartChecks = {};
 /** The events that the server hasn't acknowledged. They are also in localStorage, from which the next page recovers them. */
 let unsent: LearnerEvent[] = [];
+let hasRequestFailed = false;
 
 /** Returns the record. */
 export const readProgress = (): ProgressRecord => progress;
@@ -48,6 +57,12 @@ export function readScore(part: string): (CheckedScore & Pick<PartChecks[string]
   const result = progress.results[part];
   const check = checks[part]?.fingerprint === result?.code?.fingerprint ? checks[part] : undefined;
   return result && { ...result, part, change: check ? check.change : "unverified", work: check?.work };
+}
+
+/** Returns false if the last attempt to save a puzzle's repair failed. */
+export function isRepairSaved(id: string): boolean {
+  if (!isLocalServer) return !isUnstored(`${entryPrefix}repairs/${id}`);
+  return !hasRequestFailed || !unsent.some((event) => event.type === "repair-edited" && event.id === id);
 }
 
 /** Calls a function whenever the progress may have changed. Returns a function that unsubscribes. */
@@ -74,22 +89,51 @@ export function openProgress(parts: Parameters<typeof convertOldStorage>[1]): vo
     });
     // An edit can take a pass away, and undoing it brings the pass back.
     onFileSaved(syncProgress);
-  } else addEventListener("storage", ({ key }) => (key?.startsWith("progress") ?? true) && syncProgress());
+  } else {
+    addEventListener("pagehide", () => retryUnstored(entryPrefix));
+    addEventListener("storage", ({ key }) => (key?.startsWith("progress") ?? true) && syncProgress());
+  }
   // A page that the Back button restores has missed the events in between.
   addEventListener("pageshow", ({ persisted }) => persisted && syncProgress());
   syncProgress();
-  if (readStored(convertedKey)) return;
+  if (!readStored(convertedKey)) addOldProgress(parts);
+}
+
+/** Adds what release 2.0 left in this browser. While storage is too full, every page does so again. */
+async function addOldProgress(parts: Parameters<typeof convertOldStorage>[1]): Promise<void> {
   // Under `npm start`, the other keys only mirrored the files of whichever clone last used this port.
   const keys = listStoredKeys("").filter((key) => !isLocalServer || /^(puzzle|predictions|hints)/.test(key));
   const old = convertOldStorage(Object.fromEntries(keys.map((key) => [key, readStored(key)])), parts);
-  if (
-    recordProgress({ type: "imported", progress: old.progress, currentParts: Object.keys(progress.results) })
-  )
-    writeStored(convertedKey, "yes");
+  const notices = old.isDamaged
+    ? [formatDamageNotice("this browser's storage, under the keys of release 2.0")]
+    : [];
+  // An entry that a hosted book already has comes from an earlier attempt, and may have been changed since.
+  if (!isLocalServer)
+    for (const name of Object.keys(progress) as (keyof ProgressRecord)[])
+      Object.assign(old.progress[name], progress[name]);
+  for (const [id, { text }] of Object.entries(old.progress.repairs)) {
+    const own = progress.repairs[id];
+    if (!own || text === undefined || text === own.text) continue;
+    delete old.progress.repairs[id];
+    if (text !== own.beforeReset)
+      notices.push(
+        `Kept your repair of the puzzle ${id}. Release 2.0 left a different one in your browser. ` +
+          `To copy it, open the developer tools at ${location.origin}, and find “puzzle-code/${id}” in local storage.`,
+      );
+  }
+  const isStored = recordProgress({ type: "imported", progress: old.progress, currentParts: [] });
+  for (const notice of notices) recordProgress({ type: "notice-added", notice });
+  if (isStored || (await confirmSaved())) writeStored(convertedKey, "yes");
 }
 
-/** Applies an event, and shows the result at once. Returns whether the browser could store it. */
-export function recordProgress(event: LearnerEvent): boolean {
+/** Resolves to whether everything that this page has recorded is in the server's file, or in a hosted book's storage. */
+export async function confirmSaved(): Promise<boolean> {
+  return (await syncProgress()) && !listStoredKeys(entryPrefix).some(isUnstored);
+}
+
+/** Applies an event, and shows the result at once. Returns whether the browser could store it, which `npm start` doesn't need. */
+export function recordProgress(given: LearnerEvent): boolean {
+  const event = { timeMs: Date.now(), ...given };
   if (!isLocalServer) loadEntries();
   const before = progress;
   try {
@@ -123,6 +167,8 @@ function send(event: LearnerEvent): boolean {
 /** Requests go one at a time, so that an old reply never replaces a newer one. */
 let lastRequest = Promise.resolve(true);
 let isRequestQueued = false;
+let retryTimer: ReturnType<typeof setTimeout> | undefined;
+const retryMs = 3000;
 
 /** Sends any unsent events, and gets the latest record. Resolves to false if the local server didn't take them. */
 export async function syncProgress(): Promise<boolean> {
@@ -131,9 +177,21 @@ export async function syncProgress(): Promise<boolean> {
     announce();
   } else if (!isRequestQueued) {
     isRequestQueued = true;
-    lastRequest = lastRequest.then(exchangeWithServer).catch(() => false);
+    lastRequest = lastRequest
+      .then(exchangeWithServer)
+      .catch(() => false)
+      .then(finishRequest);
   }
   return await lastRequest;
+}
+
+function finishRequest(isAccepted: boolean): boolean {
+  clearTimeout(retryTimer);
+  if (!isAccepted && unsent.length > 0) retryTimer = setTimeout(syncProgress, retryMs);
+  const isRepeatedFailure = hasRequestFailed && !isAccepted;
+  hasRequestFailed = !isAccepted;
+  if (!isRepeatedFailure) announce();
+  return isAccepted;
 }
 
 async function exchangeWithServer(): Promise<boolean> {
@@ -150,7 +208,6 @@ async function exchangeWithServer(): Promise<boolean> {
   else {
     removeStored(unsentKey);
     ({ progress, checks } = served);
-    announce();
   }
   return true;
 }
@@ -175,6 +232,7 @@ function saveEntries(before: StoredEntries): boolean {
 }
 
 function loadEntries(): void {
+  retryUnstored(entryPrefix);
   const stored = new Map(listStoredKeys(entryPrefix).map((key) => [key, readStored(key)]));
   const tables = Object.keys(progress).map((name) => {
     const prefix = `${entryPrefix}${name}/`;

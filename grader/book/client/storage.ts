@@ -3,12 +3,17 @@
  * Nothing here throws: a value that can't be stored is kept in memory until the page closes.
  */
 
-const unstored = new Map<string, string>();
+/** Each value that couldn't be stored, and what localStorage had under its key at the time. */
+const unstored = new Map<string, { text: string; replaces: string | undefined }>();
 
 /** Returns the string under a key, or undefined if there is none. */
 export function readStored(key: string): string | undefined {
+  return unstored.get(key)?.text ?? readDurable(key);
+}
+
+function readDurable(key: string): string | undefined {
   try {
-    return unstored.get(key) ?? localStorage.getItem(key) ?? undefined;
+    return localStorage.getItem(key) ?? undefined;
   } catch {
     return undefined;
   }
@@ -32,8 +37,20 @@ export function writeStored(key: string, value: string | object): boolean {
     unstored.delete(key);
     return true;
   } catch {
-    unstored.set(key, text);
+    unstored.set(key, { text, replaces: readDurable(key) });
     return false;
+  }
+}
+
+/** Returns whether the value under a key will be lost when the page closes. */
+export const isUnstored = (key: string): boolean => unstored.has(key);
+
+/** Tries again to store the values whose keys start with a prefix. One that another tab has since replaced is dropped. */
+export function retryUnstored(prefix: string): void {
+  for (const [key, { text, replaces }] of unstored) {
+    if (!key.startsWith(prefix)) continue;
+    if (readDurable(key) === replaces) writeStored(key, text);
+    else unstored.delete(key);
   }
 }
 

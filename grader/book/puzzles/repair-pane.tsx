@@ -4,6 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Prose } from "#drawing/card.tsx";
 import { pluralize } from "#lib/text";
 import type { RepairVerdict } from "#puzzles/check-repair.ts";
+import { isLocalServer } from "../client/local-api.ts";
 import { RetryNotice } from "../client/retry-notice.tsx";
 import type { RepairEditor } from "./repair-editor.ts";
 import type { RepairCheck, RepairModel } from "./use-repair.ts";
@@ -65,7 +66,11 @@ export function RepairPane({ repair, playedText, lines }: RepairPaneProps) {
           <small>Your changes haven't been checked yet, and the stage doesn't run them until then.</small>
         )}
         {!isSaved && (
-          <b role="alert">This browser can't save your code. Copy it before you leave the page.</b>
+          <b role="alert">
+            {isLocalServer
+              ? "Your code isn't saved yet. Check that “npm start” is running and the disk has room, or copy the code."
+              : "This browser can't save your code. Copy it before you leave the page."}
+          </b>
         )}
       </div>
     </>

@@ -5,7 +5,7 @@ import type { SearchProgress } from "#lib/explore";
 import { formatMoves } from "#lib/harness";
 import type { RepairVerdict } from "#puzzles/check-repair.ts";
 import { stageSeed } from "#puzzles/puzzle-game.ts";
-import { onProgress, readProgress, recordProgress } from "../client/progress-store.ts";
+import { isRepairSaved, onProgress, readProgress, recordProgress } from "../client/progress-store.ts";
 import type { FigureProps } from "../figures/frame.tsx";
 import { PuzzleClient } from "./puzzle-client.ts";
 import type { PlaybackModel } from "./use-playback.ts";
@@ -27,24 +27,23 @@ export type RepairCheck = { readonly text: string } & (
 /** Saves the reader's code at every change, and follows other tabs, so that none of them overwrites newer work. */
 function useSavedText({ figure: id, original }: PuzzleSource) {
   const [, setShown] = useState("");
-  const [isSaved, setSaved] = useState(true);
   useLayoutEffect(
     () =>
       onProgress(() => {
         const { repairs, puzzles, hints } = readProgress();
-        setShown(JSON.stringify([repairs[id], puzzles[id], hints[id]]));
+        setShown(JSON.stringify([repairs[id], puzzles[id], hints[id], isRepairSaved(id)]));
       }),
     [],
   );
   const { text = original, beforeReset } = readProgress().repairs[id] ?? {};
   const edit = (next: string, backup = beforeReset) => {
     const repair = { text: next === original ? undefined : next, beforeReset: backup, timeMs: Date.now() };
-    setSaved(recordProgress({ type: "repair-edited", id, repair }));
+    recordProgress({ type: "repair-edited", id, repair });
   };
   const canUndoReset = text === original && beforeReset !== undefined;
   /** Restores the puzzle's code or, if that is what the editor has, the code from before the last reset. */
   const toggleReset = () => (canUndoReset ? edit(beforeReset) : edit(original, text));
-  return { text, isSaved, edit, toggleReset, canUndoReset };
+  return { text, isSaved: isRepairSaved(id), edit, toggleReset, canUndoReset };
 }
 
 /** Keeps the reader's code, and checks it on request. That has its own worker, so the stage stays playable meanwhile. */

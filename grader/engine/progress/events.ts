@@ -15,7 +15,10 @@ export interface PartSummary extends SavedResult {
 }
 
 /** Something that a learner has done. A page that closes before the server replies sends it again, so a repeat must be harmless. */
-export type LearnerEvent =
+export type LearnerEvent = {
+  /** When it happened, which is now by default. A page's events arrive late if the server was stopped. */
+  timeMs?: number;
+} & (
   | { type: "graded"; summaries: readonly PartSummary[]; timeMs: number }
   | { type: "step-passed" | "step-edited"; part: string; step: number }
   | { type: "suspects-ranked"; part: string; suspects: HintedFailure["suspects"] }
@@ -31,7 +34,9 @@ export type LearnerEvent =
   | { type: "repair-edited"; id: string; repair: ProgressRecord["repairs"][string] }
   | { type: "repair-checked"; id: string; isRepaired: boolean; attack?: string | undefined }
   | { type: "imported"; progress: ProgressRecord; currentParts: readonly string[] }
-  | { type: "notice-dismissed" };
+  | { type: "notice-added"; notice: string }
+  | { type: "notice-dismissed" }
+);
 
 /**
  * Returns the record as it is after some events, and leaves the given one alone.
@@ -55,16 +60,14 @@ export function applyEvents(
 
 function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void {
   const { places, general } = draft;
+  const { timeMs = nowMs } = event;
   switch (event.type) {
     case "graded":
-      addResults(draft, event.summaries, event.timeMs, nowMs);
+      addResults(draft, event.summaries, timeMs, nowMs);
       break;
     case "step-passed":
-      patch(places, event.part, { passedSteps: Math.max(event.step, places[event.part]?.passedSteps ?? 0) });
-      break;
     case "step-edited":
-      patch(places, event.part, { editedStep: event.step });
-      general.latest = event.part;
+      addStepEvent(draft, event, nowMs);
       break;
     case "suspects-ranked":
       setSuspects(draft, event.part, event.suspects);
@@ -77,18 +80,18 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
       break;
     case "skipped":
       general.skips = [...omitSkips(general.skips, [event.skip]), event.skip];
-      moveToStep(draft, event.skip.part, event.skip.step === "whole" ? "whole" : event.skip.step + 1);
+      moveToStep(draft, event.skip.part, event.skip.step === "whole" ? "whole" : event.skip.step + 1, timeMs);
       break;
     case "skip-undone":
       general.skips = omitSkips(general.skips, [event.skip]);
-      moveToStep(draft, event.skip.part, event.skip.step);
+      moveToStep(draft, event.skip.part, event.skip.step, timeMs);
       break;
     case "reset":
       general.skips = general.skips?.filter(({ part }) => part !== event.part);
-      moveToStep(draft, event.part, 1);
+      moveToStep(draft, event.part, 1, timeMs);
       break;
     case "path-chosen":
-      general.choice = event.choice;
+      choosePath(draft, event.choice, timeMs, nowMs);
       break;
     case "section-read":
       draft.reading[event.id] = event.sectionCount;
@@ -112,6 +115,11 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
       break;
     case "imported":
       merge(draft, event.progress, event.currentParts);
+      if (event.progress.general.choice) choosePath(draft, event.progress.general.choice, timeMs, nowMs);
+      break;
+    case "notice-added":
+      if (!general.notice?.includes(event.notice))
+        general.notice = `${general.notice ?? ""} ${event.notice}`.trim();
       break;
     case "notice-dismissed":
       general.notice = undefined;
@@ -131,6 +139,41 @@ function isOvertaken(timeMs = 0, saved: Pick<SavedResult, "timeMs"> | undefined,
   return timeMs < savedMs && savedMs <= nowMs;
 }
 
+function hasNewerWork(
+  { results, places }: ProgressRecord,
+  part: string | undefined,
+  timeMs: number,
+  nowMs: number,
+): boolean {
+  return (
+    part !== undefined && [results[part], places[part]].some((saved) => isOvertaken(timeMs, saved, nowMs))
+  );
+}
+
+function addStepEvent(
+  draft: ProgressRecord,
+  event: Extract<LearnerEvent, { step: number }>,
+  nowMs: number,
+): void {
+  const { places, general } = draft;
+  const { type, part, step, timeMs = nowMs } = event;
+  if (hasNewerWork(draft, part, timeMs, nowMs)) return;
+  if (type === "step-passed") {
+    const { passedSteps = 0, editedStep = 0 } = places[part] ?? {};
+    patch(places, part, { passedSteps: Math.max(step, passedSteps) });
+    if (editedStep <= step) patch(places, part, { editedStep: undefined });
+  } else {
+    patch(places, part, { editedStep: step, timeMs });
+    if (!hasNewerWork(draft, general.latest, timeMs, nowMs)) general.latest = part;
+  }
+}
+
+function choosePath({ general }: ProgressRecord, choice: PathChoice, timeMs: number, nowMs: number): void {
+  if (isOvertaken(timeMs, { timeMs: general.choiceTimeMs }, nowMs)) return;
+  general.choice = choice;
+  general.choiceTimeMs = timeMs;
+}
+
 function addResults(
   draft: ProgressRecord,
   graded: readonly PartSummary[],
@@ -145,7 +188,8 @@ function addResults(
   // Replacing the points of release 2.0 says nothing about what the learner is working on.
   const isRegrade = ({ part, isRecheck }: PartSummary) => isRecheck && results[part]?.needsRegrade;
   const worked = summaries.filter((summary) => !isRegrade(summary));
-  general.latest = findLatestPart(worked, (part) => results[part]?.points) ?? general.latest;
+  if (!hasNewerWork(draft, general.latest, timeMs, nowMs))
+    general.latest = findLatestPart(worked, (part) => results[part]?.points) ?? general.latest;
   for (const summary of summaries) {
     const { part, status, passedSteps, code } = summary;
     const saved = results[part];
@@ -154,7 +198,10 @@ function addResults(
     results[part] = { ...summary, points, timeMs: isRegrade(summary) ? saved?.timeMs : timeMs };
     if (passedSteps !== undefined || status === "passed")
       patch(places, part, { passedSteps, movedTo: undefined });
-    if (status === "passed" || status === "not-started") patch(places, part, { editedStep: undefined });
+    // Code that doesn't load is still in the middle of its edit.
+    const hasCountedSteps = passedSteps !== undefined || status === "not-started";
+    const endsEdit = hasCountedSteps && !summary.isRecheck && !isOvertaken(timeMs, places[part], nowMs);
+    if (status === "passed" || endsEdit) patch(places, part, { editedStep: undefined });
   }
 }
 
@@ -176,8 +223,8 @@ function setSuspects({ results }: ProgressRecord, part: string, suspects: Hinted
 }
 
 /** Takes the learner to another step, because the part's code has been replaced. */
-function moveToStep(draft: ProgressRecord, part: string, movedTo: StepChoice): void {
-  draft.places[part] = { passedSteps: draft.places[part]?.passedSteps, movedTo };
+function moveToStep(draft: ProgressRecord, part: string, movedTo: StepChoice, timeMs: number): void {
+  draft.places[part] = { passedSteps: draft.places[part]?.passedSteps, movedTo, timeMs };
   if (draft.results[part]) draft.results[part] = { ...draft.results[part], lead: undefined };
 }
 
@@ -215,6 +262,5 @@ function merge(draft: ProgressRecord, other: ProgressRecord, currentParts: reado
   draft.predictions = { ...other.predictions, ...draft.predictions };
   draft.reading = { ...other.reading, ...draft.reading };
   general.skips = [...(general.skips ?? []), ...omitSkips(other.general.skips, general.skips)];
-  general.choice = other.general.choice ?? general.choice;
   general.latest = other.general.latest ?? general.latest;
 }

@@ -13,6 +13,18 @@ type Fields = { [key: string]: unknown };
 const toFields = (value: unknown): Fields => (typeof value === "object" ? { ...value } : {});
 const listEntries = (value: unknown) => Object.entries(toFields(value));
 
+/** Returns a function that parses a file or a key, and the names of those that turned out not to hold a JSON object. */
+function createReader(readText: (name: string) => string | undefined) {
+  const unreadable: string[] = [];
+  const read = (name: string) => {
+    const text = readText(name);
+    const value = parseJsonOrNull(text);
+    if (text !== undefined && (value === null || typeof value !== "object")) unreadable.push(name);
+    return value;
+  };
+  return { read, unreadable };
+}
+
 /** Converts the progress in an archive. The notes name the parts of release 1.3 whose scores had to be dropped. */
 export function convertOldProgress(
   archived: unknown,
@@ -51,17 +63,20 @@ export function convertOldProgress(
     for (const [, section] of listEntries(read))
       if (typeof section === "string") add("reading", `${slug}/${section}`, of);
   }
-  for (const [key, text] of listEntries(old.browser)) {
+  const browser = toFields(old.browser);
+  const { read, unreadable } = createReader((key) => browser[key] as string);
+  for (const [key, text] of Object.entries(browser)) {
     const [, kind, id = "", isBackup] = /^([\w-]+)\/(.*?)(\/before-reset)?$/.exec(key) ?? [];
-    const value = parseJsonOrNull(text as string);
-    if (kind === "hints") add("hints", id, value);
-    if (kind === "puzzle") extend("puzzles", id, toFields(value));
+    if (kind === "hints") add("hints", id, read(key));
+    if (kind === "puzzle") extend("puzzles", id, toFields(read(key)));
     if (kind === "puzzle-attack") extend("puzzles", id, { attack: text });
     if (kind === "puzzle-code") extend("repairs", id, isBackup ? { beforeReset: text } : { text });
     if (kind === "predictions")
-      for (const [question, answer] of listEntries(value)) add("predictions", `${id}/${question}`, answer);
+      for (const [question, answer] of listEntries(read(key)))
+        add("predictions", `${id}/${question}`, answer);
   }
-  const { progress, isDamaged } = parseProgress(tables);
+  const { progress, isDamaged: hasBadEntries } = parseProgress(tables);
+  const isDamaged = hasBadEntries || unreadable.length > 0;
   if (old.partNumbering === partNumbering) return { progress, isDamaged, notes: [] };
 
   const { results, places, hints, general } = progress;
@@ -78,8 +93,8 @@ export function convertOldProgress(
 
 /** Converts the files in .workbook, given a function that reads one if it exists. */
 export function convertOldFiles(readFile: (name: string) => string | undefined) {
-  const read = (name: string) => parseJsonOrNull(readFile(name));
-  return convertOldProgress({
+  const { read, unreadable } = createReader(readFile);
+  const converted = convertOldProgress({
     scores: listEntries(read("hints.json")).map(([part, saved]) => ({ ...toFields(saved), part })),
     skips: read("skipped-steps.json"),
     path: read("path.json"),
@@ -87,6 +102,7 @@ export function convertOldFiles(readFile: (name: string) => string | undefined) 
     reading: read("reading-progress.json"),
     partNumbering: readFile(`part-numbering-${partNumbering}`) === undefined ? 1 : partNumbering,
   });
+  return { ...converted, isDamaged: converted.isDamaged || unreadable.length > 0, unreadable };
 }
 
 /** Converts the entries of localStorage, given the course's parts with their full marks. */
@@ -94,7 +110,7 @@ export function convertOldStorage(
   browser: { readonly [key: string]: string | undefined },
   parts: readonly { readonly part: string; readonly points: number }[],
 ) {
-  const read = (key: string) => parseJsonOrNull(browser[key]);
+  const { read, unreadable } = createReader((key) => browser[key]);
   const [earned, bases, steps] = ["page", "code", "steps"].map((name) => toFields(read(`points/${name}`)));
   const scores = parts.flatMap(({ part, points: maxPoints }) => {
     const points = Number(earned?.[part] ?? 0);
@@ -116,5 +132,6 @@ export function convertOldStorage(
     quiz: read("quiz-progress"),
     reading: read("reading"),
   };
-  return convertOldProgress({ scores, ...rest, browser, partNumbering });
+  const converted = convertOldProgress({ scores, ...rest, browser, partNumbering });
+  return { ...converted, isDamaged: converted.isDamaged || unreadable.length > 0 };
 }

@@ -31,6 +31,11 @@ export function findOpenStep({ places }: ProgressRecord, part: string): number {
   return movedTo === "whole" ? Infinity : movedTo;
 }
 
+/** Returns the step that the learner was on. They may have typed in an earlier or later one than the first unfinished step. */
+export function findResumeStep(progress: ProgressRecord, part: string): number {
+  return progress.places[part]?.editedStep ?? findOpenStep(progress, part);
+}
+
 /** Lists a part's hints, given its latest failure. */
 export function listSavedHints(progress: ProgressRecord, rubric: PartRubric): OfferedHint[] {
   const { part } = rubric;

@@ -23,19 +23,47 @@ export function readOldProgress(root: string): ReturnType<typeof convertOldFiles
 
 /** Reads the record. If it is damaged, this copies it aside, tells the learner once, and returns its valid entries. */
 export function readProgress(root: string): ProgressRecord {
-  if (!existsSync(getProgressPath(root))) return readOldProgress(root).progress;
+  return loadProgress(root).progress;
+}
+
+/** Also returns the error that kept a damaged record from being copied, in which case nothing may replace it. */
+function loadProgress(root: string): { progress: ProgressRecord; backupError?: unknown } {
+  if (!existsSync(getProgressPath(root))) {
+    const { progress, isDamaged, unreadable } = readOldProgress(root);
+    const files = unreadable.map((name) => displayPath(statePath(root, name))).join(" and ");
+    if (isDamaged)
+      reportDamage(progress, files || `the files of release 2.0 in ${displayPath(statePath(root))}`);
+    return { progress };
+  }
   const bytes = readFileSync(getProgressPath(root));
   const text = new TextDecoder().decode(bytes);
   const { progress, isDamaged } = parseProgress(parseJsonOrNull(text));
-  if (!isDamaged) return progress;
+  if (!isDamaged) return { progress };
   // A reader doesn't hold the lock, so it leaves replacing the file to the next writer.
   const backup = statePath(root, `progress-damaged-${Math.abs(hashString(text))}.json`);
-  const notice = formatDamageNotice(displayPath(backup));
-  if (!existsSync(backup)) {
-    writeFileAtomic(backup, bytes);
-    console.error(wrapOutput([notice]).join("\n"));
+  if (existsSync(backup)) {
+    progress.general.notice = formatDamageNotice(displayPath(backup));
+    return { progress };
   }
-  return { ...progress, general: { ...progress.general, notice } };
+  try {
+    writeFileAtomic(backup, bytes);
+  } catch (backupError) {
+    const advice =
+      "No progress is saved until it can be backed up, so check that the disk has room and the folder is writable";
+    reportDamage(progress, `${displayPath(getProgressPath(root))}. ${advice}`);
+    return { progress, backupError };
+  }
+  reportDamage(progress, displayPath(backup));
+  return { progress };
+}
+
+const printedNotices = new Set<string>();
+
+/** Adds a notice for the book, and prints it unless this process already has. */
+function reportDamage({ general }: ProgressRecord, location: string): void {
+  general.notice = formatDamageNotice(location);
+  if (!printedNotices.has(general.notice)) console.error(wrapOutput([general.notice]).join("\n"));
+  printedNotices.add(general.notice);
 }
 
 let lastWrite: Promise<unknown> = Promise.resolve();
@@ -45,7 +73,9 @@ export function recordProgress(root: string, ...events: LearnerEvent[]): Promise
   const write = lastWrite.then(async () => {
     const lock = await waitForLock(root);
     try {
-      const progress = applyEvents(readProgress(root), events, Date.now());
+      const { progress: before, backupError } = loadProgress(root);
+      if (backupError) throw backupError;
+      const progress = applyEvents(before, events, Date.now());
       writeFileAtomic(getProgressPath(root), `${JSON.stringify(progress, null, 1)}\n`);
     } finally {
       lock.release();

@@ -1,12 +1,13 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import * as fileHelpers from "#support/files.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { readOutput } from "#support/subprocess.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { projectRoot, statePath } from "../course/paths.ts";
 import { applyEvents, type LearnerEvent, type PartSummary } from "./events.ts";
 import { convertOldFiles, convertOldProgress, convertOldStorage } from "./old-formats.ts";
-import { findLastFailure, findOpenStep } from "./part-state.ts";
+import { findLastFailure, findOpenStep, findResumeStep } from "./part-state.ts";
 import { getProgressPath, readProgress, recordProgress } from "./progress-file.ts";
 import { parseProgress } from "./record.ts";
 import { planProgressImport, selectScores } from "./transfer.ts";
@@ -55,6 +56,52 @@ describe("the rules", () => {
   test("code that doesn't load leaves the learner on their step", () => {
     expect(findOpenStep(play(grade(1, { passedSteps: 5 }), grade(2, { points: 0 })), "01.2")).toBe(6);
   });
+
+  test("the learner resumes where they typed, until a later grading counts the steps", () => {
+    const edit: LearnerEvent = { type: "step-edited", part: "01.2", step: 2, timeMs: 5 };
+    const resume = (...events: LearnerEvent[]) =>
+      findResumeStep(play(grade(1, { passedSteps: 4 }), edit, ...events), "01.2");
+    expect(resume()).toBe(2);
+    expect(resume(grade(4, { passedSteps: 4 }))).toBe(2);
+    expect(resume(grade(6, { status: "error" }))).toBe(2);
+    expect(resume(grade(6, { passedSteps: 4, isRecheck: true }))).toBe(2);
+    expect(resume(grade(6, { passedSteps: 0 }))).toBe(1);
+    expect(resume({ type: "step-passed", part: "01.2", step: 2 })).toBe(5);
+  });
+
+  test("events that arrive late don't replace newer work", () => {
+    const progress = play(
+      grade(9, { passedSteps: 1 }),
+      { type: "path-chosen", choice: "whole" },
+      { type: "path-chosen", choice: "main", timeMs: 1 },
+      { type: "step-passed", part: "01.2", step: 4, timeMs: 2 },
+      { type: "step-edited", part: "01.2", step: 5, timeMs: 3 },
+      { type: "step-edited", part: "01.4", step: 3, timeMs: 4 },
+      grade(5, { part: "01.3", points: 1 }),
+    );
+    expect(progress.general).toMatchObject({ choice: "whole", latest: "01.2" });
+    expect(["01.2", "01.4"].map((part) => findResumeStep(progress, part))).toEqual([2, 3]);
+  });
+
+  test.each([
+    [6, ["retry"], "passed"],
+    [undefined, ["retry"], "passed"],
+    [4, ["retry"], "failed"],
+    [6, [], "failed"],
+    [undefined, [], "failed"],
+  ])(
+    "importing a pass from time %s over a failure from time 5 with the todos %j gives %s",
+    (timeMs, unwritten, status) => {
+      const own = play(grade(5, { code: { ...code, fingerprint: 2, unwritten } }));
+      const scores = Object.entries(own.results).map(([part, result]) => ({ ...result, part }));
+      const { event } = planProgressImport(
+        { results: { "01.2": { status: "passed", code, timeMs } } },
+        own,
+        scores,
+      );
+      expect(applyEvents(own, [event], nowMs).results["01.2"]?.status).toBe(status);
+    },
+  );
 
   test("an archive carries every table, and a submission only the scores", () => {
     const progress = play(...history);
@@ -111,10 +158,41 @@ describe("the file", () => {
     expect(print.mock.calls).toEqual([[expect.stringContaining(backup)]]);
   });
 
+  test("a damaged record that can't be backed up is read, but not replaced", async () => {
+    const root = createTestFolder();
+    const print = vi.spyOn(console, "error").mockImplementation(() => {});
+    onTestFinished(() => print.mockRestore());
+    writeFileAtomic(getProgressPath(root), "{");
+    const fail = () => {
+      throw new Error("ENOSPC");
+    };
+    const write = vi.spyOn(fileHelpers, "writeFileAtomic");
+    onTestFinished(() => write.mockRestore());
+    // Only the two backups fail, so a writer that went ahead would replace the record.
+    write.mockImplementationOnce(fail).mockImplementationOnce(fail);
+    expect(readProgress(root).general.notice).toContain("the disk has room");
+    await expect(recordProgress(root)).rejects.toThrow("ENOSPC");
+    expect(readFileSync(getProgressPath(root), "utf8")).toBe("{");
+  });
+
+  test.each(["hints.json", "quiz-progress.json"])(
+    "a damaged %s of release 2.0 is reported once",
+    async (name) => {
+      const root = createTestFolder();
+      const print = vi.spyOn(console, "error").mockImplementation(() => {});
+      onTestFinished(() => print.mockRestore());
+      writeFileAtomic(statePath(root, name), "{");
+      readProgress(root);
+      await recordProgress(root);
+      expect(readProgress(root).general.notice).toContain(name);
+      expect(print.mock.calls).toEqual([[expect.stringContaining(name)]]);
+    },
+  );
+
   test("a malformed event is refused, and doesn't hold up the next", async () => {
     const root = createTestFolder();
     await expect(recordProgress(root, grade(1, { points: -1 }))).rejects.toThrow("malformed");
-    await recordProgress(root, ...history);
+    await recordProgress(root, ...history.map((event) => ({ timeMs: nowMs, ...event })));
     expect(readProgress(root)).toEqual(play(...history));
   });
 });

@@ -66,8 +66,10 @@ const place = v.object({
   passedSteps: count.optional(),
   /** The step to which a skip, an undo or a reset has taken the learner since then. */
   movedTo: v.union(count, v.literal("whole")).optional(),
-  /** The step that the book showed when they last typed. */
+  /** The step that the book showed when they last typed, until a later grading counts the steps. */
   editedStep: count.optional(),
+  /** When `movedTo` or `editedStep` was set. */
+  timeMs: count.optional(),
   /** The offer to continue from our code that the terminal showed last. */
   offer: v.string().optional(),
 });
@@ -110,11 +112,12 @@ const tables = {
 /** The one table whose entries differ in type. */
 const general = v.object({
   choice: v.union(...pathChoices.map(v.literal)).optional(),
+  choiceTimeMs: count.optional(),
   /** The part that the learner last worked on. */
   latest: matching(partPattern).optional(),
   /** The steps at which they continued from our code, oldest first. */
   skips: v.array(v.unknown()).map(parseSkips).optional(),
-  /** A message about damage to this record, which the book shows until it is dismissed. */
+  /** A message about progress that was damaged or left out, which the book shows until it is dismissed. */
   notice: v.string().optional(),
 });
 
@@ -165,10 +168,10 @@ export function parseJsonOrNull(text: string | undefined): unknown {
   }
 }
 
-/** Tells the learner that their record was damaged, and where it is now. */
-export function formatDamageNotice(backup: string): string {
+/** Tells the learner that their record was damaged, and where to find it. */
+export function formatDamageNotice(location: string): string {
   return (
-    `Your saved progress was damaged, so some or all of it is missing. The damaged record was set aside in ${backup}. ` +
+    `Your saved progress was damaged, so some or all of it is missing. The damaged record is kept in ${location}. ` +
     "Your code for the exercises isn't affected, and grading it again brings back your scores."
   );
 }

@@ -2,7 +2,7 @@
 import type { LearnerEvent } from "./events.ts";
 import { convertOldProgress } from "./old-formats.ts";
 import { type CheckedScore, getPartState } from "./part-state.ts";
-import { type ProgressRecord, parseProgress } from "./record.ts";
+import { type ProgressRecord, parseProgress, type SavedResult } from "./record.ts";
 
 /** Every page and every grading reads the whole record, so an archive must not be able to inflate it. */
 const maxImportLength = 2_000_000;
@@ -57,6 +57,20 @@ export function planProgressImport(
       notes.push(
         `Kept your repair of the puzzle ${id}. To take the archive's, press “Reset the code” there, and repeat this.`,
       );
-  const current = scores.filter((score) => getPartState(score) !== "untouched" && !score.change);
+  const current = scores.filter(
+    (score) =>
+      getPartState(score) !== "untouched" &&
+      !score.change &&
+      !isSuperseded(score, progress.results[score.part]),
+  );
   return { event: { type: "imported", progress, currentParts: current.map(({ part }) => part) }, notes };
+}
+
+/** Returns whether an archived result replaces one whose fingerprint still matches the code. */
+function isSuperseded(own: SavedResult, archived: SavedResult | undefined): boolean {
+  // A fingerprint leaves out the functions that were `todo`, so it still matches after the archive has filled them in.
+  const wasUnfinished = own.status !== "passed" && (own.code?.unwritten.length ?? 0) > 0;
+  if (archived?.timeMs === undefined) return wasUnfinished && archived?.status === "passed";
+  const isSameCode = archived.code?.fingerprint === own.code?.fingerprint;
+  return archived.timeMs > (own.timeMs ?? 0) && (wasUnfinished || isSameCode);
 }
