@@ -119,7 +119,7 @@ test("an unfinished lesson shows its steps but saves its points, and its suspect
   expect(await grade("a + b + 1", "--json", "mine.json")).toContain("of 3 steps");
   expect(readPoints()).toEqual([5, 5]);
   expect(await grade("[a, b][2]!.valueOf()")).toContain("0 of 3 steps");
-  expect(readPoints()).toEqual([0, 0]);
+  expect(readPoints()).toEqual([2.5, 2.5]);
   expect(await hint()).toContain("About this failure");
   writeFileSync(file, `\n${readFileSync(file, "utf8")}`);
   expect(await hint()).toContain("Your code has changed since it was graded");
