@@ -7,6 +7,7 @@ import {
   createMany,
   fail,
   largeCount,
+  vary,
   varyNumber,
 } from "#engine/testkit/index.ts";
 import { type Cell, type Condition, compareCells, type Query, toSql } from "#lib/query";
@@ -39,6 +40,18 @@ function checkZoneMap(cells: readonly Cell[], expected: ZoneMap): void {
       compareCells(expected.max, max) <= 0);
   const anomaly = isSound ? anomalies.looseZoneMap : anomalies.unsoundZoneMap;
   assertEqual(actual, expected, anomaly, `the zone map of ${formatJson(cells)}`);
+}
+
+/** Tries cells that differ only at their ends, so that a bound is wrong if it has been truncated or rounded. */
+function checkCloseCells(): void {
+  const ranges = [
+    ...[20, 70, 300].map((length) => {
+      const prefix = vary("order-").padEnd(length, "0");
+      return { min: `${prefix}1`, max: `${prefix}2` };
+    }),
+    { min: 2 ** 40 + 1, max: 2 ** 40 + 2 },
+  ];
+  checkDirectedRuns(ranges.map((range) => () => checkZoneMap([range.max, range.min], range)));
 }
 
 /** Checks the row groups to scan for a situation in which only one of them can match. */
@@ -145,7 +158,7 @@ describe("Step 1: Projection pushdown", () => {
 });
 
 describe("Step 2: Zone maps", () => {
-  test("a zone map holds the minimum and maximum non-null cell", () =>
+  test("a zone map holds the minimum and maximum non-null cell", () => {
     checkProperty(
       (random) => {
         const domain = random.pick(Object.values(drawDomains(random)));
@@ -154,7 +167,9 @@ describe("Step 2: Zone maps", () => {
         checkZoneMap(cells, { min: present[0] ?? null, max: present.at(-1) ?? null });
       },
       { runs: 150 },
-    ));
+    );
+    checkCloseCells();
+  });
 
   test("a column may have any number of cells", () => {
     const max = varyNumber(100, 101, 9_000);
