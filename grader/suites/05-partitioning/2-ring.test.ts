@@ -18,6 +18,7 @@ import { formatValue } from "#lib/trace";
 import type { Exercise, Ring } from "#protocol/05-partitioning";
 import * as work from "#work/05-partitioning";
 import { checkTokenCollisions } from "./directed/collisions.ts";
+import { checkExactHits, checkExactHitsHaveOwners } from "./directed/exact-hits.ts";
 import { type RingFeatures, RingModel } from "./model/ring.ts";
 import { anomalies } from "./rules.ts";
 
@@ -118,6 +119,7 @@ describe("Step 1: The ring", () => {
       `a ring of 40 nodes put 200 keys on only ${size} of them. Expected the owner to depend on the key's hash`,
     );
     for (const prefix of "abcd") checkSuccessors(vary(prefix));
+    checkExactHitsHaveOwners(work);
   });
 
   test("a lookup stays fast on a ring of hundreds of nodes", () =>
@@ -262,4 +264,6 @@ function checkLookupCost(small: RingSize, large: RingSize) {
 describe("Costs and conventions", () => {
   test("a lookup takes O(log n) steps", () =>
     checkLookupCost({ virtualNodes: 16, nodeCount: 4 }, { virtualNodes: 128, nodeCount: 128 }));
+
+  test("a key whose hash equals a token belongs to that token's node", () => checkExactHits(work));
 });

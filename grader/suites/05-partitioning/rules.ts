@@ -183,6 +183,11 @@ export const { rules, anomalies } = defineRules({
         "The acknowledgments that can lose data have safety anomalies of their own.",
     },
   },
+  inclusiveTokens: {
+    class: "convention",
+    statement: "a key must belong to the first token at or after its hash",
+    anomalies: { skippedToken: "Skipped token" },
+  },
   localScans: {
     class: "cost",
     statement: "a scan must read exactly the shards that overlap its range",
