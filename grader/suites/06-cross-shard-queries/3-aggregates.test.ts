@@ -1,5 +1,6 @@
 import { describe, test } from "vitest";
 import {
+  checkDirectedRuns,
   checkNode,
   checkNodeRun,
   checkProperty,
@@ -7,7 +8,7 @@ import {
   largeCount,
   vary,
 } from "#engine/testkit/index.ts";
-import type { Aggregate } from "#lib/query";
+import type { Aggregate, Row } from "#lib/query";
 import { type Exercise, type RouterMessage, shardOf } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
 import {
@@ -88,6 +89,32 @@ function checkExactAverage(): void {
   );
 }
 
+/** Tries pairs of groups that look the same once their cells are joined into one string. */
+function checkSimilarGroups(take: Aggregate["take"]): void {
+  const table = { name: vary("orders"), shardKey: "id" };
+  const pairs: Row[][] = [
+    [
+      { month: 1, day: 12 },
+      { month: 11, day: 2 },
+    ],
+    ...["", ...",|:;-_/# "].map((separator) => [
+      { city: `a${separator}b`, street: "c" },
+      { city: "a", street: `b${separator}c` },
+    ]),
+    ...["null", ""].map((city) => [{ city }, { city: null }]),
+  ];
+  checkDirectedRuns(
+    pairs.map((pair) => ({ random }) => {
+      const rows = pair.map((group, i) => ({ id: i + 1, ...group, amount: i + 1 }));
+      assertCorrectResult(exercise, random, placeRows({ table, shards: ["s1", "s2"], domains: {} }, rows), {
+        from: table.name,
+        columns: Object.keys(pair[0] as Row),
+        aggregates: [{ take, of: "amount", as: "result" }],
+      });
+    }),
+  );
+}
+
 describe("Step 1: Distributive aggregates and top-k", () => {
   test("the best seller is found even if no shard ranks it first", () =>
     checkProperty(
@@ -107,6 +134,7 @@ describe("Step 1: Distributive aggregates and top-k", () => {
     const takes = ["count", "sum", "min", "max"] as const;
     checkResults({ takes }, 60);
     checkSummaries(takes);
+    checkSimilarGroups("sum");
   });
 });
 
@@ -115,12 +143,16 @@ describe("Step 2: Algebraic aggregates", () => {
     checkResults({ takes: ["avg", "avg", "sum", "count"] }, 50, [4, 12, 30, 200]);
     checkSummaries(["avg"]);
     checkExactAverage();
+    checkSimilarGroups("avg");
   });
 });
 
 describe("Step 3: Holistic aggregates", () => {
-  test("random queries with any aggregate, including COUNT(DISTINCT) and the median, return the right rows", () =>
-    checkResults({ takes: ["count distinct", "median", ...allTakes] }, 70, [4, 12, 12, 30, 150]));
+  test("random queries with any aggregate, including COUNT(DISTINCT) and the median, return the right rows", () => {
+    checkResults({ takes: ["count distinct", "median", ...allTakes] }, 70, [4, 12, 12, 30, 150]);
+    checkSimilarGroups("count distinct");
+    checkSimilarGroups("median");
+  });
 
   test("aggregates over no rows follow SQL's rules", () =>
     checkResults(
