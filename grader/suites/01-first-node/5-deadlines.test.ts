@@ -87,6 +87,24 @@ describe("Step 2: Give up in time", () => {
       classifyOutcome(response).of("c1", 7),
       `b1 hasn't responded in 250 ms, so f1 can't know whether it executed the request. Expected "unknown", got "${response.outcome}"`,
     );
+    assertEqual(response.value, null, anomalies.malformedMessage.of("c1", 7), `the value in f1's "unknown"`);
+    for (const timeoutMs of [50, 20]) {
+      const { f1: proxy, request } = startRequest();
+      const sent = receiveAndSettle(proxy, "c1", { ...request, requestId: 8, timeoutMs });
+      const situation = `the margin is 50 ms, so a Request with a timeout of ${timeoutMs} ms has no budget`;
+      assertThat(
+        sent.every(({ to }) => to !== "b1"),
+        anomalies.needlessForward.of("c1", 8),
+        `${situation}. Expected f1 not to forward it, but it did`,
+      );
+      const actual = sent[0]?.message as Response | undefined;
+      assertEqual(
+        actual?.outcome,
+        "unknown",
+        (actual ? classifyOutcome(actual) : anomalies.missedDeadline).of("c1", 8),
+        `${situation}. The outcome of f1's immediate response`,
+      );
+    }
   });
 });
 

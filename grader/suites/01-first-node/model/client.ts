@@ -107,12 +107,14 @@ export class ClientModel implements NodeModel<ClientMessage> {
 
   onPeerReceive(server: NodeId, message: ClientMessage): void {
     const { type, requestId } = message as ServerRequest;
+    const amount = message.type === "Add" ? message.amount : 0;
     const random = this.#random;
+    // A counter is never negative, so only a subtraction can be rejected.
     const reply: Reply =
       this.#savedReplies.get(requestId) ??
-      (type === "Add" && random.chance(0.3)
+      (amount < 0 && random.chance(0.6)
         ? { type: "Rejected", requestId }
-        : { type: "Ok", requestId, value: random.size(0, 1000) });
+        : { type: "Ok", requestId, value: Math.max(0, amount) + random.size(0, 1000) });
     if (type === "Add") this.#savedReplies.set(requestId, reply);
     this.#node.enqueue(server, reply);
   }

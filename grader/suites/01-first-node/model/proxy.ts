@@ -98,7 +98,7 @@ export class ProxyModel implements NodeModel<ProxyMessage> {
     let request: Request = { type: "Request", client, requestId: minId, counter, amount, timeoutMs: 0 };
     while (this.#requests.has(describeRequest(request)))
       request = { ...request, requestId: request.requestId + 1 };
-    const value = random.chance(0.3) ? null : random.size(0, 1000);
+    const value = amount < 0 && random.chance(0.6) ? null : Math.max(0, amount) + random.size(0, 1000);
     const { requestId } = request;
     const response: Response = {
       type: "Response",
@@ -120,7 +120,8 @@ export class ProxyModel implements NodeModel<ProxyMessage> {
     const random = this.#random;
     const usualMs = random.chance(0.1) ? random.size(1, 120_000) : random.between(20, 300);
     const budgetMs = random.chance(0.25) ? random.pick([0, 1, -1, -60]) : usualMs;
-    this.#node.deliver(request.client, { ...request, timeoutMs: this.#settings.marginMs + budgetMs });
+    const timeoutMs = Math.max(0, this.#settings.marginMs + budgetMs);
+    this.#node.deliver(request.client, { ...request, timeoutMs });
   }
 
   onPeerReceive(peer: NodeId, message: ProxyMessage): void {
