@@ -32,7 +32,12 @@ describe("Step 2: Keep your place", () => {
 
 describe("Step 3: Serve reads", () => {
   test("entries are applied exactly once and in order, and reads report the LSN", () => {
-    checkFollower({ faultWeights: noFaults, hasSnapshots: false }, 15);
+    const options = { faultWeights: noFaults, hasSnapshots: false };
+    checkFollower(options, 15);
+    checkNodeRun<StreamMessage, FollowerModel>(
+      (random, node) => new FollowerModel(work, random, node, options),
+      (model) => model.restoreRowAndSkipEntry(),
+    );
   });
 
   test("a follower retransmits StartReplication until it makes progress", () => {

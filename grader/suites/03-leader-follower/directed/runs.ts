@@ -82,9 +82,12 @@ export function checkQuorumSizes(work: Exercise): void {
   }
 }
 
-/** Has each pair form the quorum, and stops once the manager has chosen a leader. */
+/** Has each pair form the quorum, and has the third server reply once the manager has chosen a leader. */
 export function checkEveryPromotion(work: Exercise): void {
-  forEachQuorum(work, false, (model) => model.runUntilPromote(["n3"]));
+  forEachQuorum(work, false, (model) => {
+    model.runUntilPromote(["n3"]);
+    model.deliverLateFence("n3");
+  });
 }
 
 /** Has each pair form the quorum, and then fails over twice more, the second time amid duplicates of old replies. */

@@ -87,8 +87,9 @@ export class FailoverPeers {
     server.epoch = epoch;
     if (message.type === "Fence") return reply({ type: "Fenced", epoch, log: server.log });
     if (message.type === "Follow") {
-      // The server may not catch up before the next failover.
-      if (this.#random.chance(0.5)) server.log = this.#servers.get(message.leader)!.log;
+      // The server may not catch up before the next failover, and can't once its leader has been fenced.
+      const leader = this.#servers.get(message.leader)!;
+      if (this.#random.chance(0.5) && leader.epoch === epoch) server.log = leader.log;
       return reply({ type: "Following", epoch });
     }
     if (server.log.at(-1)?.epoch !== epoch)

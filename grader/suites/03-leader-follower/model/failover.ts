@@ -206,6 +206,18 @@ export class FailoverModel
     this.#runUntil("Promote");
   }
 
+  /** Lets the Fence that a server has missed reach it after all, and gives the manager time to react to its reply. */
+  deliverLateFence(server: NodeId): void {
+    const { node } = this;
+    node.runHealthy(uncertainMs + 1);
+    const fence = node.network.delivered.findLast(
+      ({ to, message }) => to === server && message.type === "Fence",
+    );
+    this.#cluster.heal({ Promote: this.#config.servers });
+    if (fence) node.transmit(fence);
+    node.runHealthy(this.timeScaleMs + uncertainMs);
+  }
+
   /** Leaves the manager one server short of a quorum, through duplicates and timeouts, and then lets one more reply. */
   delayQuorum(): void {
     const { syncFollowers, servers } = this.#config;

@@ -117,8 +117,8 @@ export class FollowerModel
     return new this.work.Follower({ leader: this.#leader, retryMs: this.timeScaleMs });
   }
 
-  #createEntries(after: Lsn, minCount = 1): Entries {
-    const count = this.random.between(minCount, this.#maxBurst);
+  #createEntries(after: Lsn): Entries {
+    const count = this.random.between(1, this.#maxBurst);
     return {
       type: "Entries",
       after,
@@ -127,8 +127,8 @@ export class FollowerModel
     };
   }
 
-  #ship(leader: NodeId, after: Lsn, minCount = 1): void {
-    const message = this.#createEntries(after, minCount);
+  #ship(leader: NodeId, after: Lsn): void {
+    const message = this.#createEntries(after);
     this.#shipped.push(message);
     this.node.enqueue(leader, message);
   }
@@ -136,7 +136,7 @@ export class FollowerModel
   #append(): void {
     const log = this.#log;
     this.random.list(1, this.#maxBurst, () => log.push(drawEntry(this.random, this.#keys, log.length + 1)));
-    if (this.random.chance(0.7)) this.#ship(this.#leader, this.#ackedLsn, 0);
+    if (this.random.chance(0.7)) this.#ship(this.#leader, this.#ackedLsn);
   }
 
   #drawNearbyLsn(): Lsn {
@@ -146,7 +146,9 @@ export class FollowerModel
 
   /** Delivers what a pipelining leader or a delayed message could: entries that overlap, repeat or leave a gap. */
   #shipAnyEntries(): void {
-    const message = this.#createEntries(this.#drawNearbyLsn(), 0);
+    const lsn = this.#drawNearbyLsn();
+    // Only a follower that has acknowledged the whole log can get an empty message.
+    const message = this.#createEntries(lsn === this.#log.length && lsn > this.#ackedLsn ? lsn - 1 : lsn);
     const logEnd = this.random.pick([message.logEnd, message.after + message.entries.length]);
     this.node.deliver(this.#leader, { ...message, logEnd });
   }
@@ -164,6 +166,27 @@ export class FollowerModel
 
   readAll(): void {
     for (const key of this.#keys) this.#read(key, 0);
+  }
+
+  /** Ships a batch that changes a row and changes it back, and then one that leaves a gap, with reads after each. */
+  restoreRowAndSkipEntry(): void {
+    const key = this.#keys[0] as string;
+    const log = this.#log;
+    const ship = (after: Lsn, values: readonly string[]) => {
+      log.push(...values.map((value) => ({ key, value })));
+      this.node.deliver(this.#leader, {
+        type: "Entries",
+        after,
+        entries: log.slice(after),
+        logEnd: log.length,
+      });
+      this.node.advance(uncertainMs + 1);
+      this.#read(key, 0);
+      this.node.advance(uncertainMs + 1);
+    };
+    ship(0, ["v1"]);
+    ship(1, ["v2", "v1"]);
+    ship(4, ["v4", "v5"]);
   }
 
   /** Inserts, overwrites and deletes rows, first with entries and then with snapshots, of which the last is empty. */

@@ -1,13 +1,14 @@
 import { type Choices, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
-import type { Lsn, Read, ReadReply, ReadRouterMessage } from "#protocol/03-leader-follower";
+import type { Lsn, Read, ReadReply, ReadRouterMessage, Write } from "#protocol/03-leader-follower";
 
-/** The servers around a read router. A key's value is a function of the LSN, so they need no tables. */
+/** The servers around a read router. What other clients write is a function of the LSN, so they need no tables. */
 export class RouterPeers {
   /** The LSN that the leader gave to each write, by ID. */
   readonly writeLsns = new Map<number, Lsn>();
   /** The Read that each reply answers. */
   readonly readsByReply = new Map<ReadReply, Read>();
+  readonly #writesByLsn = new Map<Lsn, Write>();
   readonly #random: Choices;
   readonly #node: NodeDriver<ReadRouterMessage>;
   readonly #leader: NodeId;
@@ -58,18 +59,25 @@ export class RouterPeers {
     get(false);
   }
 
+  #getValue(key: string, lsn: Lsn): ReadReply["value"] {
+    const write = this.#writesByLsn.get(lsn);
+    if (write) return write.key === key ? write.value : this.#getValue(key, lsn - 1);
+    const values = [null, `${key}@${lsn}`, `${key}@${lsn}`, ""];
+    return values[lsn % values.length] ?? null;
+  }
+
   receive(peer: NodeId, message: ReadRouterMessage): void {
     if (message.type === "Write") {
       const lsn = this.writeLsns.get(message.id) ?? this.#append(1);
       this.writeLsns.set(message.id, lsn);
+      this.#writesByLsn.set(lsn, message);
       this.#node.enqueue(peer, { type: "WriteAck", id: message.id, lsn });
     }
     if (message.type !== "Read") return;
     this.#advance(peer);
     const { lsn, logEnd } = this.#servers.get(peer)!;
     const behind = peer !== this.#leader && lsn < message.minLsn;
-    const values = [null, `${message.key}@${lsn}`, `${message.key}@${lsn}`, ""];
-    const value = behind ? null : (values[lsn % values.length] ?? null);
+    const value = behind ? null : this.#getValue(message.key, lsn);
     const reply: ReadReply = { type: "ReadReply", id: message.id, behind, value, lsn, logEnd };
     this.readsByReply.set(reply, message);
     this.#node.enqueue(peer, reply);
