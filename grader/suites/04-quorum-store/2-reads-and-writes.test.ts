@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { assertThat, fuzz, runScenario, vary, varyNumber } from "#engine/testkit/index.ts";
+import { assertThat, fuzz, maxBatchMs, runScenario, vary, varyNumber } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
@@ -11,6 +11,7 @@ import {
   checkReadResults,
   checkRetries,
   checkTimeouts,
+  startNode,
 } from "./directed/coordinator.ts";
 import {
   checkIdenticalGets,
@@ -134,28 +135,38 @@ describe("Step 3: Write to a quorum", () => {
   test("a write counts only its own acks", () => {
     const x = vary("x");
     const y = vary("y");
-    const n1 = new ReplicaHarness(Replica, baseConfig);
-    const id = n1.submit("Put", x, "v1");
-    n1.run(["n2", "n3"], 2 * retryMs + 2 * slackMs, "ReplicaRead");
-    const version = n1.listSent("ReplicaWrite")[0]?.version;
+    const quorum = ["n2", "n3"];
+    const n6 = startNode(exercise);
+    const findWrite = (value: string, to?: string) =>
+      n6.listSent("ReplicaWrite", to).find((sent) => sent.value === value);
+    const startPut = (key: string, value: string, counter: number) => {
+      n6.storeOnPeer("n2", makeRow(key, counter, "n2", "v0"));
+      const id = n6.submit("Put", key, value);
+      for (let ms = 0; ms < operationMs && !quorum.every((peer) => findWrite(value, peer)); ms += maxBatchMs)
+        n6.run(quorum, maxBatchMs, "ReplicaRead");
+      return id;
+    };
+    startPut(x, "v1", 9);
+    const id = startPut(x, "v2", 20);
+    // If each key has its own counter, this write gets the same version as the last.
+    startPut(y, "v3", 20);
+    const own = findWrite("v2");
     assertThat(
-      version !== undefined,
+      own !== undefined,
       anomalies.stalledOperation.of(x),
-      `every replica responded to the read phase of put ${x} = v1. Expected a ReplicaWrite, got none`,
+      `n2 and n3 responded to the read phase of put ${x} = v2. Expected a ReplicaWrite, got none`,
     );
-    const older = [
-      { counter: version.counter - 1, node: "n3" },
-      { counter: version.counter, node: "n0" },
-    ];
-    for (const other of older) n1.receive("n2", { type: "ReplicaWriteAck", key: x, version: other });
-    n1.receive("n3", { type: "ReplicaWriteAck", key: y, version });
-    n1.advance(slackMs);
+    for (const value of ["v1", "v3"])
+      for (const peer of quorum) {
+        const write = findWrite(value, peer);
+        if (write) n6.receive(peer, { type: "ReplicaWriteAck", key: write.key, version: write.version });
+      }
+    n6.advance(slackMs);
     assertThat(
-      n1.findReply(id)?.outcome !== "ok",
-      anomalies.writeWithoutQuorum.of(x),
-      `put ${x} = v1 has version ${formatVersion(version)}, but the other nodes acked only ${y}, ` +
-        `and the older versions ${older.map(formatVersion).join(" and ")}. ` +
-        `Expected no reply yet, got ${formatReply(n1.findReply(id))}`,
+      n6.findReply(id)?.outcome !== "ok",
+      anomalies.writeWithoutQuorum.citing({ type: "WriteReply", id }).of(x),
+      `put ${x} = v2 has version ${formatVersion(own.version)}, but n2 and n3 have acknowledged only ` +
+        `an older write of ${x} and a write of ${y}. Expected no reply yet, got ${formatReply(n6.findReply(id))}`,
     );
   });
 

@@ -11,7 +11,7 @@ import {
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
 import { checkLateRepairs, checkNoRepairs, checkQuorumRepairs } from "./directed/coordinator.ts";
-import { checkOvertakenRepair, checkRepairDeadline } from "./directed/edge-cases.ts";
+import { checkOvertakenRepair, checkRepairAcks, checkRepairDeadline } from "./directed/edge-cases.ts";
 import { operationMs, ReplicaHarness } from "./directed/replica-harness.ts";
 import { checkRepairCrashes, checkReplicaRun } from "./directed/runs.ts";
 import { drawResponses, findNewest, formatResponses } from "./model/inputs.ts";
@@ -83,6 +83,7 @@ describe("Step 2: Repair the quorum", () => {
     }
     checkQuorumRepairs(exercise);
     checkOvertakenRepair(exercise);
+    checkRepairAcks(exercise);
     checkNoRepairs(exercise, []);
   });
 });

@@ -81,6 +81,10 @@ describe("Step 2: Reach every replica", () => {
     const n1 = new ReplicaHarness(Replica, { ...baseConfig, timeoutMs, graceMs: 2 * timeoutMs });
     n1.submit("Delete", x);
     n1.run(["n2"], operationMs);
+    // The network duplicates n2's ack.
+    for (const { key, version } of n1.listSent("ReplicaWrite", "n2").slice(0, 1))
+      n1.receive("n2", { type: "ReplicaWriteAck", key, version });
+    n1.advance(slackMs);
     assertThat(
       n1.listSent("PurgeTombstone").length === 0,
       anomalies.prematurePurge.citing({ type: "PurgeTombstone", mark: "too early" }).of(x, "n3"),
@@ -94,6 +98,14 @@ describe("Step 2: Reach every replica", () => {
       `n3 missed the start of delete ${x}, but was back well before the timeout. ` +
         `Expected n1 to get the tombstone to n3, and then send ${missed} PurgeTombstone, got none`,
     );
+    const unanimous = new ReplicaHarness(Replica, { ...baseConfig, w: 3, timeoutMs, graceMs: 2 * timeoutMs });
+    unanimous.submit("Delete", x);
+    unanimous.run(["n2", "n3"], timeoutMs + slackMs);
+    assertThat(
+      unanimous.listSent("PurgeTombstone", "n3").length > 0,
+      anomalies.missingPurge.of(x, "n3"),
+      `W is 3, and every replica acknowledged delete ${x}. Expected n1 to send n3 PurgeTombstone, got none`,
+    );
   });
 });
 
@@ -102,8 +114,9 @@ describe("Step 3: The grace period", () => {
     const live = makeRow(vary("x"), 9, "n2", "v2");
     const deletedKey = vary("y");
     const n1 = new ReplicaHarness(Replica, { ...baseConfig, graceMs: 0 });
-    n1.writeRows([live]);
-    n1.receive("n2", { type: "PurgeTombstone", key: live.key, version: live.version });
+    const tombstone = makeRow(live.key, 8, "n2", null);
+    n1.writeRows([tombstone, live]);
+    n1.receive("n2", { type: "PurgeTombstone", key: live.key, version: tombstone.version });
     n1.submit("Delete", deletedKey);
     n1.run(["n2", "n3"], baseConfig.timeoutMs + slackMs);
     const [kept, deleted] = n1.readRows([live.key, deletedKey]);
@@ -111,7 +124,7 @@ describe("Step 3: The grace period", () => {
     assertThat(
       rowsEqual(kept, live),
       anomalies.purgedValue.citing({ type: "PurgeTombstone", key: live.key }).of(live.key),
-      `n1 received PurgeTombstone for the version of ${formatEntry(live)}, which isn't a tombstone. ` +
+      `n1 received PurgeTombstone for a tombstone that ${formatEntry(live)} had replaced. ` +
         `Expected it to keep the row, got ${formatRow(kept)}`,
     );
     assertThat(

@@ -217,3 +217,25 @@ export function checkRepairDeadline(work: Exercise): void {
     );
   }
 }
+
+/** Acknowledges the repair of a row that has a pending write's counter, but is older. */
+export function checkRepairAcks(work: Exercise): void {
+  const x = vary("x");
+  const n6 = startNode(work, { r: 3, readRepair: true });
+  const id = n6.submit("Put", x, "v2");
+  n6.answer(replicas, "ReplicaRead");
+  const rival = makeRow(x, n6.listSent("ReplicaWrite")[0]?.version.counter ?? 1, "n1", "v1");
+  n6.storeOnPeer("n1", rival);
+  n6.submit("Get", x);
+  n6.answer(replicas, "ReplicaRead");
+  for (const peer of quorum)
+    if (n6.listSent("ReplicaWrite", peer).some((write) => rowsEqual(write, rival)))
+      n6.receive(peer, { type: "ReplicaWriteAck", key: x, version: rival.version });
+  n6.advance(slackMs);
+  assertThat(
+    n6.findReply(id)?.outcome !== "ok",
+    anomalies.writeWithoutQuorum.citing({ type: "WriteReply", id }).of(x),
+    `n2 and n3 have acknowledged only a repair with ${formatEntry(rival)}, which is older than put ${x} = v2. ` +
+      `Expected no reply to the Put yet, got ${formatReply(n6.findReply(id))}`,
+  );
+}

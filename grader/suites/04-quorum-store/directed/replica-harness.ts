@@ -23,6 +23,7 @@ export class ReplicaHarness extends RestartableHarness<Message> {
   /** The position in `allSent` of the first message that has been neither delivered nor dropped. */
   #firstInFlight = 0;
   #id = 0;
+  #probeCount = 0;
 
   constructor(Replica: Exercise["Replica"], config: ReplicaConfig, self = "n1") {
     const nodes = new Set(["n1", "n2", "n3", "p", ...config.replicas, ...config.fallbacks]);
@@ -111,7 +112,8 @@ export class ReplicaHarness extends RestartableHarness<Message> {
   /** Returns the node's rows for some keys, by sending it ReplicaReads. */
   readRows(keys: readonly string[]): (Row | null)[] {
     const before = this.allSent.length;
-    for (const key of keys) this.receive("p", { type: "ReplicaRead", opId: `probe ${key}`, key });
+    for (const key of keys)
+      this.receive("p", { type: "ReplicaRead", opId: `probe ${++this.#probeCount}`, key });
     this.settle();
     const rowByKey = new Map<string, Row | null>();
     for (const { to, message } of this.allSent.slice(before))

@@ -72,7 +72,7 @@ export function drawSetup(random: Choices, node: NodeDriver<Message>, features: 
   const ids = names.slice(0, -1);
   const replicas = random.shuffle(ids.slice(0, n));
   const fallbacks = ids.slice(n);
-  const replicaShare = { replica: 1, coordinator: hasGracePeriod ? 1 : 0.65, fallback: 0.4 }[features.role];
+  const replicaShare = { replica: 1, coordinator: hasDeletes ? 1 : 0.65, fallback: 0.4 }[features.role];
   const isReplica = features.isReplica ?? random.chance(replicaShare);
   const self = isReplica ? random.pick(replicas) : (outsider as NodeId);
   if (features.role === "fallback") fallbacks.push(self);

@@ -9,6 +9,7 @@ export class Prober implements Application<Message, "again"> {
   readonly #keys: readonly string[];
   readonly #isActive: () => boolean;
   readonly #intervalMs: number;
+  #probeCount = 0;
 
   constructor(
     nodes: readonly NodeId[],
@@ -30,7 +31,8 @@ export class Prober implements Application<Message, "again"> {
     ctx.setTimer("again", this.#intervalMs);
     if (!this.#isActive()) return;
     for (const to of this.#nodes) {
-      for (const key of this.#keys) ctx.send(to, { type: "ReplicaRead", opId: `probe ${key}`, key });
+      for (const key of this.#keys)
+        ctx.send(to, { type: "ReplicaRead", opId: `probe ${++this.#probeCount}`, key });
     }
   }
 
