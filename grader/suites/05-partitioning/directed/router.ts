@@ -179,6 +179,8 @@ export function checkOldNews(work: Exercise): void {
   );
   run.deliver("n2", { type: "Done", seq: 1, value: null });
   reject();
+  // n2 rejected a duplicate of the Request before it had learned that it owns the shard.
+  run.deliver("n2", { type: "WrongShard", seq: 1, version: firstMap.version + 1 });
   run.assertAtMost({ GetMap: 0, Request: 0 }, "after a late WrongShard for a finished command");
 }
 
