@@ -119,7 +119,15 @@ export function checkRewrittenSelect(work: Exercise): void {
       anomalies.malformedMessage.of(7, to),
       `the query that r1 sent to ${to}, which must be what your toShardQuery returns`,
     );
+    receiveAndSettle(node, to, { type: "Rows", seq: 7, rows: select([createRow(to, 7)], message.query) });
   }
+  const result = node.sent.map(({ message }) => message).find((message) => message.type === "QueryResult");
+  assertEqual(
+    result?.rows,
+    [createRow("s2", 7)],
+    (result ? anomalies.wrongResult : anomalies.missingResult).of(7),
+    "three shards returned one row each. The rows of query 7, which has LIMIT 2 OFFSET 2",
+  );
 }
 
 /** Runs many queries at once, and then one on many shards. */
