@@ -2,7 +2,7 @@
 import { assertEqual, vary } from "#engine/testkit/index.ts";
 import type { Json } from "#lib/sim";
 import type { Exercise } from "#protocol/07-cap";
-import { type CrdtSpec, type CrdtUpdate, checkCrdt } from "../model/crdt.ts";
+import { type CrdtSpec, type CrdtUpdate, checkCrdt, freeze } from "../model/crdt.ts";
 import { anomalies } from "../rules.ts";
 import { checkShortHistories } from "./crdt.ts";
 
@@ -53,10 +53,24 @@ function setSpec({ emptyOrSet, addItem, removeItem, itemsOf, mergeOrSets }: Exer
   };
 }
 
+/** Without a separator, n1's addition 11 and n11's addition 1 would have the same name. */
+function checkSimilarNodes({ emptyOrSet, addItem, removeItem, itemsOf, mergeOrSets }: Exercise): void {
+  const tea = vary("tea");
+  let emptied = freeze(emptyOrSet());
+  for (let i = 0; i < 12; i++) emptied = freeze(addItem(emptied, "n1", tea));
+  emptied = freeze(removeItem(emptied, "n1", tea));
+  assertItems(
+    itemsOf(mergeOrSets(emptied, freeze(addItem(emptyOrSet(), "n11", tea)))),
+    [tea],
+    `n1 added "${tea}" 12 times and removed it, while n11 added it once. The merged items`,
+  );
+}
+
 /** Checks every short history of updates and merges, and random longer ones. */
 export function checkSetHistories(exercise: Exercise): void {
   checkShortHistories(setSpec(exercise));
   checkCrdt(setSpec(exercise), 14, 300);
+  checkSimilarNodes(exercise);
   // In long histories, counters pass 9, where numbers and strings sort differently.
   checkCrdt(setSpec(exercise), 120, 20);
 }
