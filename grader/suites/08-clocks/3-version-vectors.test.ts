@@ -17,12 +17,14 @@ import type { Exercise, Siblings, StoreMessage, Vector, Version } from "#protoco
 import * as work from "#work/08-clocks";
 import { checkStoreCrashes } from "./directed/runs.ts";
 import {
+  contradicts,
   drawHistories,
   drawState,
   formatDot,
   formatState,
   formatVersion,
   getEntry,
+  isAllSuperseded,
   joinStates,
   joinVectors,
   listSmallStates,
@@ -155,13 +157,14 @@ describe("Step 3: Read there, write here", () => {
   test("writeVersion supersedes exactly what the context covers, and issues a new dot", () => {
     const states = listSmallStates();
     const contexts = states.filter(({ versions }) => versions.length === 0);
-    for (const before of states)
+    for (const before of states.filter((state) => !isAllSuperseded(state)))
       for (const { versionVector } of contexts) checkWrite(before, "n1", vary("v9"), versionVector);
     checkProperty(
       (random) => {
         const nodes = drawNodeIds(random, random.size(1, 12));
         const histories = drawHistories(random, nodes);
         const before = drawState(random, histories);
+        if (isAllSuperseded(before)) return;
         const context = drawState(random, histories).versionVector;
         checkWrite(before, random.pick(nodes), random.pick([vary("v9"), vary("v1"), ""]), context);
       },
@@ -173,11 +176,14 @@ describe("Step 3: Read there, write here", () => {
 describe("Step 4: Merge two replicas", () => {
   test("mergeSiblings keeps exactly the versions that neither side has superseded", () => {
     const states = listSmallStates();
-    for (const a of states) for (const b of states) checkMerge(a, b);
+    const checkIfPossible = (a: Siblings, b: Siblings) => {
+      if (![a, b].some(isAllSuperseded) && !contradicts(a, b) && !contradicts(b, a)) checkMerge(a, b);
+    };
+    for (const a of states) for (const b of states) checkIfPossible(a, b);
     checkProperty(
       (random) => {
         const histories = drawHistories(random, drawNodeIds(random, random.size(1, 12)));
-        checkMerge(drawState(random, histories), drawState(random, histories));
+        checkIfPossible(drawState(random, histories), drawState(random, histories));
       },
       { runs: 200 },
     );

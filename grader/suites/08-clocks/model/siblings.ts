@@ -39,6 +39,19 @@ export function joinStates(...states: Siblings[]): Siblings {
   return { versionVector, versions: [...live.values()] };
 }
 
+/** Returns whether a state has superseded every write that it knows of. No replica has, since the latest one is live. */
+export function isAllSuperseded({ versionVector, versions }: Siblings): boolean {
+  return versions.length === 0 && Object.keys(versionVector).length > 0;
+}
+
+/** Returns whether `a` knows of every write that `b` does, and yet keeps a version that one of those has superseded. */
+export function contradicts(a: Siblings, b: Siblings): boolean {
+  const knowsAll = Object.entries(b.versionVector).every(
+    ([node, count]) => count <= getEntry(a.versionVector, node),
+  );
+  return knowsAll && joinStates(a, b).versions.length < a.versions.length;
+}
+
 /** Draws the writes that each replica has accepted, in order. Values repeat, and counters may have gaps. */
 export function drawHistories(random: Choices, nodes: readonly NodeId[]): Version[][] {
   const maxWrites = random.chance(0.04) ? 300 : 4;
