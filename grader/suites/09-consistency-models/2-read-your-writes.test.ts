@@ -75,9 +75,10 @@ describe("Step 1: Forward a request", () => {
 
   test("no two writes share an opId, even at different gateways", () => {
     const usedBy = new Map<string, string>();
-    for (const self of ["g1", "g2"]) {
+    // The IDs g1 and g11, with counters up to 12, catch parts that are concatenated without a separator.
+    for (const [self, count] of Object.entries({ g2: 2, g1: 12, g11: 2 })) {
       const gateway = startGateway(work, createConfig(enabled), self);
-      for (const id of [1, 2]) {
+      for (let id = 1; id <= count; id++) {
         const value = `request ${id} of ${self}`;
         const { opId } = sendRequest(gateway, {
           type: "Write",
@@ -111,13 +112,15 @@ describe("Step 2: Session tokens", () => {
   test("a request waits for no more than its guarantee requires", () => {
     const gateway = startGateway(work, createConfig(enabled), "g1");
     const key = vary("x");
-    for (const [i, node] of ["n1", "n2"].entries()) {
-      const write = { node, seq: 1 };
+    // Each session writes once. There are enough of them to reach several replicas.
+    for (let i = 0; i < 8; i++) {
       const { to, message } = sendRequest(gateway, { type: "Write", id: 2 * i, key, value: i, token: null });
+      const write = { node: to, seq: i + 1 };
       const sent = receiveAndSettle(gateway, to, { type: "PutReply", opId: message.opId, write });
       const token = sent.map((each) => each.message).find((each) => each.type === "Reply")?.token ?? null;
       const read = sendRequest(gateway, { type: "Read", id: 2 * i + 1, key, token });
       assertDeps(enabled, { token, steps: [{ action: "wrote", write }] }, read.message, true);
+      receiveAndSettle(gateway, read.to, { type: "GetReply", opId: read.message.opId, value: i, write });
     }
     for (const guarantees of [enabled, []])
       checkProperty((random) => checkSession(work, random, guarantees, true), options);

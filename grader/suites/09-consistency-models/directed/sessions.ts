@@ -68,8 +68,8 @@ export function assertDeps(
 }
 
 /** Starts a gateway on an empty disk. */
-export function startGateway({ Gateway }: Exercise, config: GatewayConfig, self: NodeId) {
-  return new NodeHarness(new Gateway(config), { self, peers: config.replicas });
+export function startGateway({ Gateway }: Exercise, config: GatewayConfig, self: NodeId, seed = 1) {
+  return new NodeHarness(new Gateway(config), { self, peers: config.replicas, seed });
 }
 
 /** Sends a gateway a browser's request, and returns its Get or Put along with the recipient. */
@@ -92,45 +92,83 @@ export function sendRequest(
   return sent as { to: NodeId; message: Get | Put };
 }
 
-/** Runs one request of a session on a gateway that has never seen it, and checks the request's deps. */
-function runStep(
-  work: Exercise,
-  config: GatewayConfig,
-  session: Session,
-  step: Session["steps"][number],
-  isExact = false,
-): void {
-  const gateway = startGateway(work, config, `g${1 + (session.steps.length % 3)}`);
-  const fields = { id: 1, key: vary("x"), token: session.token };
-  const { write } = step;
-  const { to, message } = sendRequest(
-    gateway,
-    step.action === "read" ? { type: "Read", ...fields } : { type: "Write", ...fields, value: "v" },
-  );
-  assertThat(
-    config.replicas.includes(to) && message.key === fields.key,
-    anomalies.unexpectedMessage.of(gateway.self),
-    `${gateway.self} got a request for the key ${formatValue(fields.key)}. Expected a ${message.type} of that key ` +
-      `to one of the replicas ${config.replicas.join(", ")}, got one of ${formatValue(message.key)} to ${to}`,
-  );
-  assertDeps(config.guarantees, session, message, isExact);
-  const { opId } = message;
-  const sent = receiveAndSettle(
-    gateway,
-    to,
-    message.type === "Get"
-      ? { type: "GetReply", opId, write, value: "v" }
-      : { type: "PutReply", opId, write },
-  );
-  const reply = sent.map((envelope) => envelope.message).find((candidate) => candidate.type === "Reply");
-  assertThat(
-    reply?.outcome === "ok",
-    anomalies.stalledRequest.of(gateway.self),
-    `a replica answered ${gateway.self}'s ${message.type}. ` +
-      `Expected the browser's request to end with "ok", got ${reply?.outcome ?? "no Reply"}`,
-  );
-  session.token = reply.token;
-  session.steps.push(step);
+/** A key with its only write. Since no key is overwritten, any replica that has caught up gives the same answer. */
+interface StoredKey {
+  readonly key: string;
+  readonly write: WriteId;
+}
+
+/** Plays one browser and all the replicas, and checks the deps of each request. The requests go to three gateways in turn. */
+class SessionRun {
+  readonly session: Session = { token: null, steps: [] };
+  readonly stored: StoredKey[] = [];
+  readonly #config: GatewayConfig;
+  readonly #isExact: boolean;
+  readonly #start: (self: NodeId) => ReturnType<typeof startGateway>;
+  readonly #gateways = new Map<NodeId, ReturnType<typeof startGateway>>();
+  #requestCount = 0;
+
+  constructor(work: Exercise, config: GatewayConfig, seed = 1, isExact = false) {
+    this.#config = config;
+    this.#isExact = isExact;
+    this.#start = (self) => startGateway(work, config, self, seed);
+  }
+
+  /** Writes a new key. The replica that gets the Put names the write, and `seq` must be higher than any so far. */
+  write(seq: number): void {
+    const key = this.#createKey();
+    const { to, opId, answer } = this.#send("Write", key);
+    const write = { node: to, seq };
+    answer({ type: "PutReply", opId, write });
+    this.stored.push({ key, write });
+    this.session.steps.push({ action: "wrote", write });
+  }
+
+  /** Reads the key of a write, which may be another user's. For null, it reads a key that nobody has written. */
+  read(write: WriteId | null): void {
+    const known = this.stored.find((each) => each.write.node === write?.node && each.write.seq === write.seq);
+    const key = known?.key ?? this.#createKey();
+    const { opId, answer } = this.#send("Read", key);
+    answer({ type: "GetReply", opId, write, value: write && "v" });
+    if (!write) return;
+    if (!known) this.stored.push({ key, write });
+    this.session.steps.push({ action: "read", write });
+  }
+
+  #createKey(): string {
+    return vary("xyz"[this.#requestCount] ?? `k${this.#requestCount + 1}`);
+  }
+
+  #send(type: "Read" | "Write", key: string) {
+    const { replicas, guarantees } = this.#config;
+    const self = `g${1 + (this.#requestCount % 3)}`;
+    const gateway = this.#gateways.get(self) ?? this.#start(self);
+    this.#gateways.set(self, gateway);
+    const fields = { id: ++this.#requestCount, key, token: this.session.token };
+    const { to, message } = sendRequest(
+      gateway,
+      type === "Read" ? { type, ...fields } : { type, ...fields, value: "v" },
+    );
+    assertThat(
+      replicas.includes(to) && message.key === key,
+      anomalies.unexpectedMessage.of(self),
+      `${self} got a request for the key ${formatValue(key)}. Expected a ${message.type} of that key ` +
+        `to one of the replicas ${replicas.join(", ")}, got one of ${formatValue(message.key)} to ${to}`,
+    );
+    assertDeps(guarantees, this.session, message, this.#isExact);
+    const answer = (response: GatewayMessage) => {
+      const sent = receiveAndSettle(gateway, to, response);
+      const reply = sent.map((envelope) => envelope.message).find((candidate) => candidate.type === "Reply");
+      assertThat(
+        reply?.outcome === "ok",
+        anomalies.stalledRequest.of(self),
+        `a replica answered ${self}'s ${message.type}. ` +
+          `Expected the browser's request to end with "ok", got ${reply?.outcome ?? "no Reply"}`,
+      );
+      this.session.token = reply.token;
+    };
+    return { to, opId: message.opId, answer };
+  }
 }
 
 /** Returns the configuration of a gateway that provides these guarantees. */
@@ -138,7 +176,7 @@ export function createConfig(enabled: readonly Guarantee[], replicas = ["n1", "n
   return { replicas, guarantees: enabled, retryMs: 100, deadlineMs: 1000 };
 }
 
-/** Runs a session in which each request goes to a new gateway. If `isExact`, no request may wait needlessly. */
+/** Runs a session that moves from one gateway to another. If `isExact`, no request may wait needlessly. */
 export function checkSession(
   work: Exercise,
   random: Choices,
@@ -146,27 +184,30 @@ export function checkSession(
   isExact = false,
 ): void {
   const config = createConfig(enabled, drawNodeIds(random, 3));
-  const session: Session = { token: null, steps: [] };
+  // The seed varies the replicas of a gateway that picks them at random.
+  const run = new SessionRun(work, config, random.between(1, 1000), isExact);
   let lastSeq = random.pick([0, 7, 96]);
   random.list(2, 10, () => {
-    const action = random.pick(["wrote", "read"] as const);
+    const isRead = random.chance(0.5);
     lastSeq += random.between(1, 2);
+    if (!isRead) return run.write(lastSeq);
+    if (random.chance(0.15)) return run.read(null);
+    const latest = run.stored.at(-1);
+    if (!random.chance(0.8) && latest) return run.read(latest.write);
     // A read may return an older write than the session has seen, under another key.
-    const seq = action === "wrote" ? lastSeq : random.between(1, lastSeq);
-    runStep(work, config, session, { action, write: { node: random.pick(config.replicas), seq } }, isExact);
+    run.read({ node: random.pick(config.replicas), seq: random.between(1, lastSeq) });
   });
 }
 
 /** Checks the size of the token after a long session. */
 export function checkTokenSize(work: Exercise, enabled: readonly Guarantee[]): void {
   const config = createConfig(enabled);
-  const session: Session = { token: null, steps: [] };
-  for (let i = 0; i < 100; i++)
-    runStep(work, config, session, {
-      action: i % 2 === 0 ? "wrote" : "read",
-      write: { node: `n${1 + (i % 3)}`, seq: i + 1 },
-    });
-  const size = JSON.stringify(session.token).length;
+  const run = new SessionRun(work, config);
+  for (let seq = 1; seq < 100; seq += 2) {
+    run.write(seq);
+    run.read({ node: `n${1 + (seq % 3)}`, seq: seq + 1 });
+  }
+  const size = JSON.stringify(run.session.token).length;
   const maxSize = 80 * config.replicas.length;
   assertThat(
     size <= maxSize,

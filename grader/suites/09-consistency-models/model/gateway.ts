@@ -27,6 +27,7 @@ import type {
 import { assertDeps, type Session } from "../directed/sessions.ts";
 import { anomalies } from "../rules.ts";
 import { guarantees } from "../scenarios/users.ts";
+import { includes } from "./posts.ts";
 
 interface PendingRequest {
   readonly request: Write | Read;
@@ -55,6 +56,8 @@ export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements
   readonly #pending = new Set<PendingRequest>();
   readonly #byOpId = new Map<string, PendingRequest>();
   readonly #lastSeqs = new Map<NodeId, number>();
+  /** The writes that replicas have named so far. */
+  readonly #writes: { readonly write: WriteId; readonly key: string }[] = [];
   #lastId = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<GatewayMessage>, hasCrashes: boolean) {
@@ -206,22 +209,36 @@ export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements
 
   onPeerReceive(replica: NodeId, message: GatewayMessage): void {
     const { type, opId } = message as Get | Put;
-    const random = this.random;
     const open = this.#byOpId.get(opId);
     if (!open) return;
     if (type === "Put") {
-      open.result ??= { write: this.#createWrite(replica), value: null };
+      if (!open.result) {
+        const write = this.#createWrite(replica);
+        this.#writes.push({ write, key: open.request.key });
+        open.result = { write, value: null };
+      }
       this.node.enqueue(replica, { type: "PutReply", opId, write: open.result.write! });
       return;
     }
-    if (!open.result) {
-      // The key may hold a write that is older than ones that the session has already seen.
-      const { node, seq } = this.#createWrite(random.pick(this.peers));
-      open.result = random.chance(0.15)
-        ? { write: null, value: null }
-        : { write: { node, seq: random.between(1, seq) }, value: drawJson(random) };
-    }
+    open.result ??= this.#drawRead(message as Get);
     this.node.enqueue(replica, { type: "GetReply", opId, ...open.result });
+  }
+
+  /** Draws what a key holds, which may be older than the writes that the session has seen under other keys. */
+  #drawRead({ key, deps }: Get): { write: WriteId | null; value: Json } {
+    const random = this.random;
+    const mustExist = this.#writes.some((each) => each.key === key && includes(deps ?? {}, each.write));
+    if (!mustExist && random.chance(0.15)) return { write: null, value: null };
+    const newest = this.#createWrite(random.pick(this.peers));
+    const seq = random.between(1, newest.seq);
+    const isRuledOut = this.#writes.some(
+      (each) =>
+        each.write.node === newest.node &&
+        (each.key === key ? each.write.seq >= seq : each.write.seq === seq),
+    );
+    const write = isRuledOut ? newest : { ...newest, seq };
+    this.#writes.push({ write, key });
+    return { write, value: drawJson(random) };
   }
 
   /** Returns a replica's next write ID. Other sessions write too, so the numbers have gaps. */
