@@ -240,8 +240,20 @@ export function checkPrepares(work: Exercise): void {
       for (const count of [1, 4, 2, 3]) c.submit(c.peers.slice(-count));
     },
   );
-  const [first, second] = ["c", "d"].map((self) => new CoordinatorHarness(work, self).submit());
-  assertThat(first !== second, anomalies.reusedId.of(first), `the coordinators c and d both issued ${first}`);
+  const issuers = new Map<TransactionId, NodeId>();
+  // Without a separator, transaction 11 of c and transaction 1 of c1 would have the same ID.
+  for (const [self, count] of Object.entries({ d: 1, c: 12, c1: 2 })) {
+    const coordinator = new CoordinatorHarness(work, self);
+    for (let i = 0; i < count; i++) {
+      const id = coordinator.submit();
+      assertThat(
+        !issuers.has(id),
+        anomalies.reusedId.of(id),
+        `the coordinator ${self} issued ${id}, which ${issuers.get(id)} had already used`,
+      );
+      issuers.set(id, self);
+    }
+  }
 }
 
 /** Checks transactions on which every vote is a yes. */

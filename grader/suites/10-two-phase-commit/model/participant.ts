@@ -159,7 +159,8 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
     const inDoubt = this.#transactions.filter(({ doubt }) => doubt !== "no");
     const txn = random.pick(inDoubt.length > 0 && !random.chance(0.15) ? inDoubt : this.#transactions);
     if (this.#options.faults === "none" && txn.outcome) return;
-    const senders = this.config.cooperativeTermination && txn.firstYes ? txn.others.slice(0, 2) : [];
+    // Another participant tells the outcome only when it is asked.
+    const senders = txn.others.filter((peer) => txn.lastInquiryMs.has(peer)).slice(0, 2);
     this.sendOutcome(
       txn,
       random.chance(0.35) ? "abort" : "commit",
