@@ -192,8 +192,7 @@ export function checkSession(
     lastSeq += random.between(1, 2);
     if (!isRead) return run.write(lastSeq);
     if (random.chance(0.15)) return run.read(null);
-    const latest = run.stored.at(-1);
-    if (!random.chance(0.8) && latest) return run.read(latest.write);
+    if (!random.chance(0.8) && run.stored.length > 0) return run.read(random.pick(run.stored).write);
     // A read may return an older write than the session has seen, under another key.
     run.read({ node: random.pick(config.replicas), seq: random.between(1, lastSeq) });
   });
