@@ -279,15 +279,39 @@ describeInBrowser("the book in a browser", () => {
     await closePage(page);
   });
 
-  test("fills in the map of the database with the parts that have passed, and links to them", async () => {
+  test("fills in the road from the first part on, and links to the experiments", async () => {
     const page = await open("preface.html");
+    const readStatus = () => page.locator('[data-stop="01"] .road-status').innerText();
+    const listPassed = () =>
+      page.locator(".road .passed").evaluateAll((all) => all.map((each) => each.getAttribute("title")));
+    await expect.poll(readStatus).toBe("0 of 4 parts passed");
+    await page.evaluate(buildProgressScript({ "01.1": 100, "01.2": 1 }));
+    await page.reload();
+    await expect.poll(readStatus).toBe("1 of 4 parts passed");
+    await expect.poll(listPassed).toEqual(["01.1"]);
+    await page.evaluate(buildProgressScript({ "01.1": 100, "01.2": 100, "01.3": 100, "01.4": 100 }));
+    await page.goto(`${server.base}index.html`);
+    await expect.poll(readStatus).toBe("✓ Ready to run");
+    // The optional parts don't count, even for a reader who means to do them.
+    await page.locator(".destination").getByLabel("The whole course").check();
+    await page.locator(".hero .course-total", { hasText: "whole course" }).waitFor();
+    await expect
+      .poll(() => page.locator('[data-stop="12"] .road-status').innerText())
+      .toBe("0 of 5 parts passed");
+    await page.locator(".road .ready").getByRole("link").press("Enter");
+    await page.getByRole("heading", { name: "Run it for real", level: 2 }).waitFor();
+    await closePage(page);
+  });
+
+  test("fills in the map of the database with the parts that have passed, and links to them", async () => {
+    const page = await open("19-your-database.html#what-youll-build");
     const findLink = (name: RegExp) => page.locator(".database-map").getByRole("link", { name });
     const passed = page.locator(".database-map .for-page .passed");
     await findLink(/Raft: your code.* 0 of 5$/).waitFor();
     await expect.poll(() => passed.count()).toBe(0);
     const script = buildProgressScript({ "01.1": 100, "05.2": 100, "12.1": 100, "12.2": 1 });
     await page.evaluate(script);
-    await page.goto(`${server.base}index.html`);
+    await page.reload();
     await findLink(/Raft: your code.* 1 of 5$/).waitFor();
     await findLink(/^01 .* 1 of 4$/).waitFor();
     await expect

@@ -18,7 +18,11 @@ export interface PrintedExperiment {
 export function readExperiment(slug: string): PrintedExperiment | undefined {
   const sections = readChapterText(projectRoot, slug).replaceAll("\r", "").split("\n## ");
   const text = sections.find((section) => section.startsWith(experimentHeading));
-  if (text === undefined) return undefined;
+  return text === undefined ? undefined : parseExperiment(text);
+}
+
+/** Finds the command that starts a cluster, and the transcript, in some Markdown. */
+export function parseExperiment(text: string): PrintedExperiment {
   const transcript = [...text.matchAll(/^```console\n(.*?)^```/gms)].map(([, block]) => block).join("");
   return {
     args: /^ {4}npm run cluster (.*)/m

@@ -134,7 +134,9 @@ export function showProgress(): void {
     element.role = passed > 0 ? "img" : "none";
   }
   for (const part of allParts) showPart(part, getPoints(part), findPartState(part));
-  fillDatabaseMap(path, new Map(allParts.map((part) => [part.part, findPartState(part)])));
+  const states = new Map(allParts.map((part) => [part.part, findPartState(part)]));
+  fillRoad(path, states);
+  fillDatabaseMap(path, states);
   showPath(
     path,
     allParts.some((part) => findPartState(part) !== "untouched"),
@@ -163,6 +165,29 @@ function listChapterParts(path: LearningPath<BookPart>, chapter = ""): BookPart[
   const included = path.list({ chapter });
   if (included.length > 0) return included;
   return allParts.filter(({ part, isStretch }) => !isStretch && part.startsWith(`${chapter}.`));
+}
+
+/** Gives each stop of the road a segment for every part of its core. An experiment ends the core, whichever path the reader follows. */
+function fillRoad(path: LearningPath<BookPart>, states: ReadonlyMap<string, PartState>): void {
+  for (const stop of document.querySelectorAll<HTMLElement>(".road [data-stop]")) {
+    const core = path.findCore(stop.dataset.stop ?? "");
+    if (!core) continue;
+    const parts = core.sections.flatMap((section) => ("part" in section ? section.part : []));
+    const counted = parts.filter((part) => isCounted(states.get(part) ?? "untouched"));
+    const isInDoubt = counted.some((part) => states.get(part) === "changed");
+    const isReady = counted.length === parts.length && !isInDoubt;
+    const segments = parts.map((part) =>
+      Object.assign(document.createElement("i"), {
+        title: part,
+        className: counted.includes(part) ? "passed" : "",
+      }),
+    );
+    const tally = `${counted.length} of ${parts.length} parts passed${isInDoubt ? ", some with earlier code" : ""}`;
+    stop.classList.toggle("started", counted.length > 0);
+    stop.classList.toggle("ready", isReady);
+    stop.querySelector(".road-parts")?.replaceChildren(...segments);
+    stop.querySelector(".road-status")?.replaceChildren(isReady ? "✓ Ready to run" : tally);
+  }
 }
 
 /** Fills in the map of the database. A block stands for the parts that it lists, and a circle for a whole chapter. */

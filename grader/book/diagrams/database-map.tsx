@@ -1,5 +1,5 @@
 /*
- * The map of chapter 19's database, for the preface and the cover. Its links have no targets here: the book adds them
+ * Chapter 19's database, as a machine and as a map of its code. The map's links have no targets here: the book adds them
  * (book/pages/diagrams.tsx), and marks the parts that the reader has passed (book/client/progress.ts).
  */
 
@@ -8,7 +8,19 @@ import { roundPixel } from "#drawing/geometry.ts";
 import { readPathDefinition } from "#engine/course/chapters.ts";
 import { isOptionalPart } from "#engine/course/learning-path.ts";
 import { projectRoot } from "#engine/course/paths.ts";
-import { arrow, bar, box, cell, type DiagramSet, label, layOut, line, move } from "./shapes.tsx";
+import {
+  arrow,
+  bar,
+  box,
+  cell,
+  type DiagramContext,
+  type DiagramSet,
+  label,
+  layOut,
+  line,
+  move,
+  spread,
+} from "./shapes.tsx";
 
 type MapBlock = readonly [title: string, parts: readonly string[]];
 type MapTopic = readonly [chapter: string, title: string];
@@ -152,9 +164,65 @@ function drawHeading(x: number, title: string, note: string) {
   return [label([x, 8], title, "heading start"), label([x, 26], note, "aside start")];
 }
 
-/** The preface's diagram. */
+/** Draws a request's way through the cluster. `notes` go beside the three components of a node. */
+function drawMachine(
+  { width, isWide }: DiagramContext,
+  request: string,
+  notes: readonly string[],
+  caption: string,
+) {
+  const center = width / 2;
+  const steps = ["sessions", "gateway", "router"];
+  const nodeWidth = isWide ? 100 : 58;
+  const columns = spread(5, nodeWidth / 2 + 1, width - nodeWidth / 2 - 1);
+  const cellWidth = nodeWidth - (isWide ? 36 : 16);
+  return layOut(
+    446,
+    [label([center, 8], "application"), arrow([center, 20], [center, 70], "", request, 0.42)],
+    [box([center - 150, 72], 300, 132), label([center - 138, 94], "any node", "heading start")],
+    steps.map((name, i) => [
+      cell([center, 94 + 44 * i], name, "neutral", 100),
+      label([center + 62, 94 + 44 * i], notes[i]!, "aside start"),
+      i > 0 && arrow([center, 63 + 44 * i], [center, 80 + 44 * i]),
+    ]),
+    columns.map((x, i) => [
+      box([x - nodeWidth / 2, 256], nodeWidth, 132),
+      label([x, 272], `n${i + 1}`, "heading"),
+    ]),
+    ["s1", "s2", "tso"].map((group, i) => {
+      const y = 302 + 32 * i;
+      const tone = group === "tso" ? "v4" : `v${i + 1}`;
+      return [
+        arrow([center + 30 * (i - 1), 206], [columns[2 * i]!, 253], tone),
+        columns
+          .slice(i, i + 3)
+          .map((x, j) => [
+            j > 0 && line(`M${columns[i + j - 1]! + cellWidth / 2} ${y}H${x - cellWidth / 2}`, tone),
+            cell([x, y], group, j === i ? `pill ${tone}` : tone, cellWidth),
+          ]),
+      ];
+    }),
+    label([center, 418], caption, "aside", Math.min(width, 380)),
+  );
+}
+
+/** The preface has its own file of the machine, with plainer labels, which a handout without chapter 19 keeps. */
 export const mapDiagrams: DiagramSet = {
-  "preface-database-map"({ width, isWide }) {
+  "preface-machine": (context) =>
+    drawMachine(
+      context,
+      "transfer",
+      ["only once", "all or none", "where to?"],
+      "Each row is a group of three replicas. Requests go to its leader, which has round ends.",
+    ),
+  "19-your-database-architecture": (context) =>
+    drawMachine(
+      context,
+      "Transact",
+      ["19.5", "chapter 14", "19.2"],
+      "Each row is a Raft group (chapter 12), placed by the ring (chapter 5). Requests go to its leader.",
+    ),
+  "19-your-database-map"({ width, isWide }) {
     const [top, pitch, columns] = isWide ? [44, 90, 4] : [72, 154, 2];
     const bottom = top + pitch * mapLayers.length;
     return layOut(

@@ -8,15 +8,15 @@ const pitch =
   "Write replication, sharding, Raft and distributed SQL in TypeScript. " +
   "A simulator crashes your servers, and shows you the run that breaks your code.";
 
-const finalProject =
-  "The final project imports your hash ring, your Raft and your transactions, and you write the glue. " +
-  "Then you can crash a leader in the middle of a commit, and check that no money was lost.";
+const roadIntroduction =
+  "Eight times along the way, you run your own code as real processes, and kill them to see what survives. " +
+  "The road fills in as your parts pass.";
 
 const describeMainPath = (count: number) =>
   `The main path gets there through the core of every chapter, with ${count} parts to write. The rest is optional.`;
 
-/** Renders the cover. `figure` is the HTML of a puzzle or another live figure, and `map` that of the map of the database. */
-export function renderCover(course: readonly CourseChapter[], figure: string, map: string): string {
+/** Renders the cover. `figure` is the HTML of a puzzle or another live figure, and `road` that of the preface's road. */
+export function renderCover(course: readonly CourseChapter[], figure: string, road: string): string {
   const chapters = course.filter(({ parts }) => parts.length > 0);
   const path = buildDefaultPath(course);
   const others = course.filter(({ parts }) => parts.length === 0);
@@ -60,16 +60,15 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ma
       </div>
       <section class="destination">
         <div>
-          <p class="eyebrow">What you end up with</p>
-          <h2>A sharded, replicated SQL database, on your own Raft</h2>
-          <p>{finalProject}</p>
-          <p>
-            The map fills in as your parts pass.
-            {path.kind === "main" && ` ${describeMainPath(path.parts.length)}`}
-          </p>
+          <p class="eyebrow">What you build</p>
+          <h2>From one server to a sharded, replicated SQL database</h2>
+          <p>{roadIntroduction}</p>
+        </div>
+        <RawHtml html={road} />
+        <div class="road-end">
+          {path.kind === "main" && <p>{describeMainPath(path.parts.length)}</p>}
           <PathChoice path={path} name="cover-path" /> {invite("button")}
         </div>
-        <RawHtml html={map} />
       </section>
       <BookMap course={course} />
       <footer>

@@ -10,6 +10,7 @@ import { type GlossaryTerm, markGlossaryLinks } from "./glossary.tsx";
 import { highlightLines } from "./highlight-code.tsx";
 import { RawHtml, renderBlock } from "./html.ts";
 import { renderPredictBoxes } from "./predict.tsx";
+import { renderRoad } from "./road.tsx";
 import { foldExplanations, formatLessons } from "./steps.tsx";
 import { TextTable } from "./text-tables.tsx";
 import { TraceBlock } from "./trace-block.tsx";
@@ -37,7 +38,7 @@ export function createRenderer(
     permalink: anchor.permalink.headerLink({ safariReaderFix: true }),
   });
   md.use(linkTraceLines).use(markGlossaryLinks, terms).use(demoteEmptyHeaders).use(rewriteLinks);
-  md.use(renderPredictBoxes).use(inlineDiagrams).use(foldExplanations);
+  md.use(renderPredictBoxes).use(inlineDiagrams).use(foldExplanations).use(renderRoad);
   // Of the typographer, keep only curly quotes. Its other rules would turn the choice "(c)" into a copyright sign.
   md.disable("replacements");
 

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { readChapterText } from "#engine/course/chapter-text.ts";
 import { listChapters, listCoreChapters, loadRubric } from "#engine/course/chapters.ts";
-import { listCoreSections } from "#engine/course/core.ts";
+import { experimentHeading, listCoreSections } from "#engine/course/core.ts";
 import { parseMarkdown } from "#engine/course/parse-markdown.ts";
 import { chapterPath, projectRoot } from "#engine/course/paths.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
@@ -15,6 +15,7 @@ import { listGeneratedPages } from "./generated-pages.ts";
 import { parseGlossary } from "./glossary.tsx";
 import { createRenderer } from "./markdown.tsx";
 import { BookPages } from "./pages.ts";
+import { findRoad } from "./road.tsx";
 import { readHeading, splitChapter } from "./split-pages.tsx";
 
 const coreChapters = await listCoreChapters(projectRoot);
@@ -170,8 +171,21 @@ test("a diagram is inlined in both of its layouts, without the styles of its fil
   expect(html).not.toMatch(/<img|<style|display:none|<p>/);
 });
 
-test.each(["index", "preface"])("the map on the %s page links to every chapter", (name) => {
-  const links = (html.get(name) ?? "").matchAll(/<a data-target="[\d.]+"(?: href="\.\/([\w-]+))?/g);
+test.each(["index", "preface"])("the road on the %s page links to every experiment, in order", (name) => {
+  const stops = findRoad(html.get(name) ?? "").matchAll(/data-stop="(\d+)".*?href="(.*?)"/g);
+  const expected = coreChapters.flatMap((slug) =>
+    listCoreSections(readChapterText(projectRoot, slug))
+      .filter(({ heading }) => heading === experimentHeading)
+      .map(({ anchor }) => [slug.slice(0, 2), `${slug}.html#${anchor}`]),
+  );
+  expect(expected).toHaveLength(8);
+  expect([...stops].map((stop) => stop.slice(1))).toEqual(expected);
+});
+
+test("chapter 19's map links to every chapter", () => {
+  const links = (html.get("19-your-database") ?? "").matchAll(
+    /<a data-target="[\d.]+"(?: href="\.\/([\w-]+))?/g,
+  );
   expect(new Set([...links].map(([, slug]) => slug))).toEqual(new Set(coreChapters));
 });
 

@@ -14,6 +14,7 @@ import { renderLectureList } from "./lecture-list.tsx";
 import { createRenderer, type RenderedPage } from "./markdown.tsx";
 import { renderChapterPage } from "./page.tsx";
 import { renderPuzzleList } from "./puzzle-list.tsx";
+import { findRoad } from "./road.tsx";
 
 /** A page of optional material is shown within its chapter. In release 1.3, its name started with "stretch". */
 const chapterFile = /^(?!further-|stretch-)[a-z0-9-]+\.md$/;
@@ -85,9 +86,8 @@ export class BookPages {
       throw new UsageError(
         `The rubric of ${slug} puts ${puzzle} on the cover, but the chapter has no such puzzle.`,
       );
-    const preface = this.#renderPage("preface");
-    const [map = ""] = /<figure [^>]*database-map.*?<\/figure>/s.exec(preface.html) ?? [];
-    return renderCover(course, insertStills(this.#root, slug, figure), linkDatabaseMap(map, course));
+    const road = findRoad(this.#renderPage("preface").html);
+    return renderCover(course, insertStills(this.#root, slug, figure), road);
   }
 
   /** Returns the search index as JSON, with one entry per section. */

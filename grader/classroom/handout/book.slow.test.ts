@@ -20,6 +20,8 @@ beforeAll(async () => {
 test("a book with one chapter links to no other chapter", () => {
   const cover = String(readArchive(readFileSync(join(folder, bookArchiveFile))).get("index.html"));
   expect(new Set(cover.match(/\b\d\d-[a-z-]+/g))).toEqual(new Set(["05-partitioning"]));
+  expect(cover.match(/data-stop="\d+"/g)).toEqual(['data-stop="05"']);
+  expect(cover.match(/Not in this handout/g)).toHaveLength(7);
 });
 
 describeInBrowser("the book of a handout, in a browser", () => {
