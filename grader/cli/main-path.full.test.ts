@@ -7,7 +7,7 @@ import { exercisePath, projectRoot, solutionPath, suitePath } from "#engine/cour
 import type { PartRubric } from "#engine/course/rubric.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
 import { getPassedSteps } from "#engine/progress/part-state.ts";
-import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { readStepCode } from "#engine/variants/step-code.ts";
 import { runProcess } from "#support/subprocess.ts";
 import { skipStep } from "./way-on.ts";
@@ -25,7 +25,7 @@ async function run(cwd: string, ...args: string[]): Promise<{ status: unknown; o
 /** Asks for the offer at a step, and accepts it. Grading our code after each step is left to the checks of the steps. */
 async function takeWayOn(root: string, part: PartRubric, step: number): Promise<void> {
   // An undo takes the learner to its step, without a grading.
-  await recordProgress(root, { type: "skip-undone", skip: { part: part.part, step, replaced: {} } });
+  await updateProgress(root, { type: "skip-undone", skip: { part: part.part, step, replaced: {} } });
   expect((await skipStep(root, part)).join(" ")).toContain("Nothing has changed yet");
   expect((await skipStep(root, part)).join(" ")).toMatch(/^Replaced /);
 }

@@ -6,7 +6,7 @@ import { readBackups } from "#engine/course/backups/backup-store.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
 import { statePath } from "#engine/course/paths.ts";
 import type { PartSummary } from "#engine/progress/events.ts";
-import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { findFirstFailure } from "#engine/replay/failure-store.ts";
 import { readReport } from "#engine/report/json.ts";
 import { readJournals } from "#engine/runner/worker/journal-file.ts";
@@ -239,7 +239,7 @@ test("hint and replay find the latest failure if they aren't given its name", as
   const root = copyFixture("latest-failure");
   const hint = async () => (await run(root, "hint")).output;
   const record = (part: string, status: PartSummary["status"]) =>
-    recordProgress(root, { type: "graded", summaries: [{ part, status }], timeMs: Date.now() });
+    updateProgress(root, { type: "graded", summaries: [{ part, status }], timeMs: Date.now() });
   expect(await hint()).toMatch(/^90\.1 /);
   await record("90.1", "failed");
   await record("90.2", "in-progress");

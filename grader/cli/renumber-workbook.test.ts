@@ -5,7 +5,7 @@ import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
 import { exercisePath, projectRoot, statePath, suitePath } from "#engine/course/paths.ts";
 import { successorParts } from "#engine/course/releases/renumbering.ts";
 import { convertOldProgress } from "#engine/progress/old-formats.ts";
-import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { readFailures } from "#engine/replay/failure-store.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { createTestFolder } from "#support/test-folder.ts";
@@ -36,7 +36,7 @@ test("a workbook from 1.3 loses the results of changed parts once, and its code 
 
   expect(readProgress(root).general.latest).toBe("12.6");
 
-  await recordProgress(root, { type: "graded", summaries: [{ part: "12.5", status: "passed" }], timeMs: 1 });
+  await updateProgress(root, { type: "graded", summaries: [{ part: "12.5", status: "passed" }], timeMs: 1 });
   expect(await renumberWorkbook(root)).toEqual([]);
   expect(readProgress(root).results["12.5"]?.status).toBe("passed");
   expect(listParts(readProgress(root).general.skips)).toEqual(["05.1", "12.1", "12.6"]);

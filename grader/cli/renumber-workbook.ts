@@ -16,7 +16,7 @@ import {
   partNumbering,
   successorParts,
 } from "#engine/course/releases/renumbering.ts";
-import { readOldProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readOldProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { getFailuresFile, readFailures } from "#engine/replay/failure-store.ts";
 import { displayPath, isFolder, writeFileAtomic } from "#support/files.ts";
 
@@ -63,7 +63,7 @@ async function forgetOldResults(root: string): Promise<string[]> {
   }
   const { notes } = readOldProgress(root);
   // The old files are renumbered as they are converted, but only while there is no marker.
-  await recordProgress(root);
+  await updateProgress(root);
   writeFileAtomic(marker, "");
   return notes.map(
     (note) =>

@@ -5,7 +5,7 @@ import { readBackups } from "#engine/course/backups/backup-store.ts";
 import { findPart, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
-import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { revealNextHint } from "./commands/hint.ts";
 import { skipStep, undoSkip } from "./way-on.ts";
 
@@ -45,7 +45,7 @@ test("the last hint makes the offer, and an archive carries the skip without its
     await skipStep(root, part);
     const progress = readProgress(root);
     rmSync(join(root, ".workbook"), { recursive: true });
-    for (let i = 0; i < 2; i++) await recordProgress(root, { type: "imported", progress, currentParts: [] });
+    for (let i = 0; i < 2; i++) await updateProgress(root, { type: "imported", progress, currentParts: [] });
     expect(readProgress(root).general.skips).toMatchObject([{ part: "90.1" }]);
     await expect(undoSkip(root, "90.1")).rejects.toThrow("Nothing was changed");
   }));

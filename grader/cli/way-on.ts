@@ -12,7 +12,7 @@ import { exercisePath, solutionPath } from "#engine/course/paths.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
 import { listCheckedScores } from "#engine/progress/learner-progress.ts";
 import { getPartState, listSavedHints } from "#engine/progress/part-state.ts";
-import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { planSkip } from "#engine/way-on/plan-skip.ts";
 import { readChapterSteps } from "#engine/way-on/read-steps.ts";
 import { createSkip, findLaterSkip, formatMissingBackup, formatStep } from "#engine/way-on/skipped-steps.ts";
@@ -55,7 +55,7 @@ export async function showEdit(
     ...excerpts.flatMap(({ place, lines }) => [`    ${cyan(place)}`, ...lines.map(formatLine), ""]),
   ];
   if (skip.hasPassed) return diff;
-  await recordProgress(root, { type: "skip-offered", part, offer: skip.offer.join(" ") });
+  await updateProgress(root, { type: "skip-offered", part, offer: skip.offer.join(" ") });
   const command =
     skip.texts.size > 0 ? `To do so: npm run hint ${part} -- --skip` : `Next: npm run grade ${part}`;
   return [...diff, ...wrap(skip.offer.join(" "), 4), `    ${command}`, ""];
@@ -83,7 +83,7 @@ export async function skipStep(root: string, rubric: PartRubric): Promise<string
     throw new UsageError(`${reason} To grade it: npm run grade ${part}`);
   }
   if (readProgress(root).places[part]?.offer !== offer) {
-    await recordProgress(root, { type: "skip-offered", part, offer });
+    await updateProgress(root, { type: "skip-offered", part, offer });
     return [
       ...wrap(offer, 0),
       "",
@@ -93,7 +93,7 @@ export async function skipStep(root: string, rubric: PartRubric): Promise<string
   const name = formatStep({ part, step });
   const paths = new Map([...texts].map(([file, text]) => [toExercisePath(slug, file), text]));
   const folder = replaceFiles(root, paths, `before skipping ${name}`);
-  await recordProgress(root, {
+  await updateProgress(root, {
     type: "skipped",
     skip: createSkip({ part, step }, texts.keys(), theirs, steps.stubs),
   });
@@ -130,7 +130,7 @@ export async function undoSkip(root: string, part: string): Promise<string[]> {
     return [path, content] as const;
   });
   const folder = replaceFiles(root, new Map(contents), "before the undo");
-  await recordProgress(root, { type: "skip-undone", skip });
+  await updateProgress(root, { type: "skip-undone", skip });
   return [
     ...wrap(
       `Restored ${joinWords(Object.keys(skip.replaced))} to what you had before you skipped ${formatStep(skip)}.`,

@@ -6,7 +6,7 @@ import { openEditor, restoreEditor } from "./open-editor.ts";
 import { enablePaging } from "./paging.ts";
 import { enablePredictBoxes } from "./predict.ts";
 import { recheckProgress, showProgress } from "./progress.ts";
-import { onProgress, openProgress, recordProgress } from "./progress-store.ts";
+import { onProgress, openProgress, updateProgress } from "./progress-store.ts";
 import { showPuzzleProgress } from "./puzzle-progress.ts";
 import { showQuizProgress, startQuiz } from "./quiz.ts";
 import { showReadingProgress, trackReading } from "./reading-progress.ts";
@@ -78,7 +78,7 @@ addEventListener("storage", ({ key }) => /^(work|progress\/results)\//.test(key 
 addEventListener("pageshow", ({ persisted }) => persisted && recheckProgress());
 for (const input of document.querySelectorAll<HTMLInputElement>(".path-choice input"))
   input.addEventListener("change", () =>
-    recordProgress({ type: "path-chosen", choice: input.value as PathChoice }),
+    updateProgress({ type: "path-chosen", choice: input.value as PathChoice }),
   );
 // Reading online must work even if the cache doesn't.
 const offlineSetup = enableOfflineUse().catch(console.warn);

@@ -1,5 +1,5 @@
 import { markChoices } from "./answer-choices.ts";
-import { onProgress, readProgress, recordProgress } from "./progress-store.ts";
+import { onProgress, readProgress, updateProgress } from "./progress-store.ts";
 
 /** Makes the Predict boxes take an answer before they reveal theirs, and restores the answers given earlier. */
 export function enablePredictBoxes(chapter: string): void {
@@ -24,7 +24,7 @@ export function enablePredictBoxes(chapter: string): void {
     const submit = (answer: string) => {
       if (explanation.hasChildNodes()) return;
       reveal(answer);
-      recordProgress({ type: "predicted", id, answer });
+      updateProgress({ type: "predicted", id, answer });
       explanation.focus();
     };
     for (const [i, button] of buttons.entries())

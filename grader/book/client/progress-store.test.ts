@@ -66,7 +66,7 @@ test.each([true, false])("a repair is saved once the server has it (storage work
   const page = await openPage();
   vi.useFakeTimers();
   server.isRunning = false;
-  page.recordProgress(edit("// mine"));
+  page.updateProgress(edit("// mine"));
   expect([await page.confirmSaved(), page.isRepairSaved(id)]).toEqual([false, false]);
   server.isRunning = true;
   await vi.runAllTimersAsync();
@@ -79,7 +79,7 @@ test("an event that the next page recovers keeps its time", async () => {
   const page = await openPage();
   vi.useFakeTimers({ now: 1 });
   server.isRunning = false;
-  page.recordProgress({ type: "path-chosen", choice: "main" });
+  page.updateProgress({ type: "path-chosen", choice: "main" });
   await page.syncProgress();
   vi.useRealTimers();
   stubServer({ general: { choice: "whole", choiceTimeMs: 2 } });
@@ -90,12 +90,12 @@ test("an entry that didn't fit is stored later, unless another tab has replaced 
   const storage = stubStorage();
   const page = await openPage();
   storage.fits = () => false;
-  page.recordProgress(edit("// mine"));
-  page.recordProgress({ type: "graded", summaries: [{ part: "01.1", status: "failed" }], timeMs: 1 });
+  page.updateProgress(edit("// mine"));
+  page.updateProgress({ type: "graded", summaries: [{ part: "01.1", status: "failed" }], timeMs: 1 });
   expect(page.isRepairSaved(id)).toBe(false);
   storage.fits = () => true;
   storage.entries["progress/results/01.1"] = '{"status":"passed"}';
-  page.recordProgress({ type: "puzzle-won", id, moves: 3 });
+  page.updateProgress({ type: "puzzle-won", id, moves: 3 });
   expect(storage.entries[repairKey]).toContain("// mine");
   expect([page.isRepairSaved(id), page.readScore("01.1")?.status]).toEqual([true, "passed"]);
 });
@@ -127,10 +127,10 @@ test("a conversion that ran out of room is finished later, and undoes nothing", 
   storage.fits = (key) => !key.endsWith("long");
   const page = await openPage();
   expect(page.listSkips()).toEqual([skip]);
-  page.recordProgress({ type: "path-chosen", choice: "main" });
-  page.recordProgress({ type: "step-edited", part: "01.4", step: 1 });
-  page.recordProgress({ type: "skip-undone", skip });
-  page.recordProgress(edit());
+  page.updateProgress({ type: "path-chosen", choice: "main" });
+  page.updateProgress({ type: "step-edited", part: "01.4", step: 1 });
+  page.updateProgress({ type: "skip-undone", skip });
+  page.updateProgress(edit());
   storage.fits = () => true;
   const { general, repairs } = (await openPage()).readProgress();
   expect(general).toMatchObject({ choice: "main", latest: "01.4", skips: [] });

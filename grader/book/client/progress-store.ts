@@ -80,7 +80,7 @@ export function openProgress(parts: Parameters<typeof convertOldStorage>[1]): vo
     for (const key of listStoredKeys(unsentPrefix)) {
       const events = Object.values(readStoredJson<LearnerEvent[]>(key) ?? []);
       removeStored(key);
-      events.forEach(recordProgress);
+      events.forEach(updateProgress);
     }
     addEventListener("workbook:report", async (event) => {
       // The change may be this page's own.
@@ -121,8 +121,8 @@ async function addOldProgress(parts: Parameters<typeof convertOldStorage>[1]): P
           `To copy it, open the developer tools at ${location.origin}, and find “puzzle-code/${id}” in local storage.`,
       );
   }
-  const isStored = recordProgress({ type: "imported", progress: old.progress, currentParts: [] });
-  for (const notice of notices) recordProgress({ type: "notice-added", notice });
+  const isStored = updateProgress({ type: "imported", progress: old.progress, currentParts: [] });
+  for (const notice of notices) updateProgress({ type: "notice-added", notice });
   if (isStored || (await confirmSaved())) writeStored(convertedKey, "yes");
 }
 
@@ -132,7 +132,7 @@ export async function confirmSaved(): Promise<boolean> {
 }
 
 /** Applies an event, and shows the result at once. Returns whether the browser could store it, which `npm start` doesn't need. */
-export function recordProgress(given: LearnerEvent): boolean {
+export function updateProgress(given: LearnerEvent): boolean {
   const event = { timeMs: Date.now(), ...given };
   if (!isLocalServer) loadEntries();
   const before = progress;

@@ -15,8 +15,8 @@ import {
   readProgress,
   readScore,
   recordChecks,
-  recordProgress,
   syncProgress,
+  updateProgress,
 } from "./progress-store.ts";
 import { hasReadCore } from "./reading-progress.ts";
 import { listStoredKeys, readStored } from "./storage.ts";
@@ -155,7 +155,7 @@ function showDamageNotice(): void {
     role: "alert",
   });
   const button = Object.assign(document.createElement("button"), { textContent: "Dismiss" });
-  button.addEventListener("click", () => recordProgress({ type: "notice-dismissed" }));
+  button.addEventListener("click", () => updateProgress({ type: "notice-dismissed" }));
   box.append(notice, button);
   document.body.append(box);
 }

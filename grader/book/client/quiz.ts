@@ -3,7 +3,7 @@ import { chooseQuestions, countAnswers, formatDay, omitSkippedParts } from "#qui
 import { markChoices } from "./answer-choices.ts";
 import { isQuizzed } from "./course-path.ts";
 import { readPartState } from "./progress.ts";
-import { readProgress, recordProgress } from "./progress-store.ts";
+import { readProgress, updateProgress } from "./progress-store.ts";
 
 /** Shows each chapter's quiz score in the table of contents. */
 export function showQuizProgress(): void {
@@ -53,7 +53,7 @@ export async function startQuiz(element: HTMLElement): Promise<void> {
     }
     const onAnswer = (isRight: boolean) => {
       if (isRight) rightCount++;
-      recordProgress({ type: "quiz-answered", id: question.id, isRight, day: formatDay(new Date()) });
+      updateProgress({ type: "quiz-answered", id: question.id, isRight, day: formatDay(new Date()) });
     };
     showQuestion(
       box,

@@ -2,7 +2,7 @@ import { recapHeading } from "#engine/course/core.ts";
 import type { ChapterCore, PathReading } from "#engine/course/learning-path.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import { buildPath } from "./course-path.ts";
-import { readProgress, recordProgress } from "./progress-store.ts";
+import { readProgress, updateProgress } from "./progress-store.ts";
 
 const listReadSections = (chapter: string) =>
   Object.entries(readProgress().reading).filter(([id]) => id.startsWith(`${chapter}/`));
@@ -36,7 +36,7 @@ export function trackReading(chapter: string): void {
       setTimeout(() => {
         if (!visible.delete(target)) return;
         observer.unobserve(target);
-        recordProgress({
+        updateProgress({
           type: "section-read",
           id: `${chapter}/${ends.get(target)}`,
           sectionCount: headings.length,

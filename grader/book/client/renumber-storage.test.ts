@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { recordProgress } from "./progress-store.ts";
+import { updateProgress } from "./progress-store.ts";
 import { listUngradedParts, renumberStorage } from "./renumber-storage.ts";
 import { readStoredJson, writeStored } from "./storage.ts";
 
@@ -20,7 +20,7 @@ test("storage from 1.3 loses the results of changed parts once", () => {
   expect(listUngradedParts("12-raft")).toEqual(["12.6"]);
 
   vi.stubGlobal("dispatchEvent", () => true);
-  recordProgress({ type: "graded", summaries: [{ part: "12.6", status: "passed" }], timeMs: 1 });
+  updateProgress({ type: "graded", summaries: [{ part: "12.6", status: "passed" }], timeMs: 1 });
   renumberStorage();
   expect(listUngradedParts("12-raft")).toEqual([]);
   expect(readStoredJson("points/skips")).toMatchObject([{ part: "12.6" }]);

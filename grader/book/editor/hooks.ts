@@ -9,7 +9,7 @@ import type { PartVerdict } from "#engine/runner/score.ts";
 import type { PartProgress } from "#engine/session/grading-session.ts";
 import { getLastingText, type RecheckResult } from "#engine/session/recheck-step.ts";
 import { countSteps } from "../client/progress.ts";
-import { recordProgress } from "../client/progress-store.ts";
+import { updateProgress } from "../client/progress-store.ts";
 import { CodeEditor } from "./code-mirror.ts";
 import { warmUp } from "./grading/browser-workers.ts";
 import { rememberLayerPart } from "./grading/chapters.ts";
@@ -148,7 +148,7 @@ function createPassSaver(
 function recordRecheck(result: RecheckResult, savePass: PassSaver): string | undefined {
   const { part, passedStep = 0 } = result;
   savePass({ part, status: "in-progress", passedSteps: passedStep });
-  if (passedStep > 0) recordProgress({ type: "step-passed", part, step: passedStep });
+  if (passedStep > 0) updateProgress({ type: "step-passed", part, step: passedStep });
   return getLastingText(result);
 }
 

@@ -6,7 +6,7 @@ import type { EditorTarget } from "../client/editor-target.ts";
 import { getOpenPassage, turnTo } from "../client/paging.ts";
 import { findPagePart } from "../client/passages.ts";
 import { countSteps, hasFullMarks, readPartState } from "../client/progress.ts";
-import { readProgress, recordProgress } from "../client/progress-store.ts";
+import { readProgress, updateProgress } from "../client/progress-store.ts";
 import { findStepAnchor, listStepMentions } from "../client/steps.ts";
 import { findBlockInView, findPartHeading, openWorkbench } from "./layout.ts";
 import type { EditorPlace } from "./navigation.ts";
@@ -31,7 +31,7 @@ export function findShownLesson(rubric: Rubric): ShownLesson | undefined {
 export function recordEdit({ part: { part }, step = 1 }: ShownLesson): void {
   const { general, places } = readProgress();
   const isKnown = general.latest === part && places[part]?.editedStep === step;
-  if (!isKnown && !isCounted(readPartState(part))) recordProgress({ type: "step-edited", part, step });
+  if (!isKnown && !isCounted(readPartState(part))) updateProgress({ type: "step-edited", part, step });
 }
 
 /** Lists the files in which a part has work to do. */

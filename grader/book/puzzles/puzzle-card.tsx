@@ -17,7 +17,7 @@ import type { Figure } from "../figures/frame.tsx";
 import { OurRepair } from "./our-repair.tsx";
 import { useReveal } from "./use-reveal.ts";
 import "../figures/puzzle.css";
-import { readProgress, recordProgress } from "../client/progress-store.ts";
+import { readProgress, updateProgress } from "../client/progress-store.ts";
 import { CodePane } from "./code-pane.tsx";
 import { importPuzzle } from "./puzzle-modules.ts";
 import { RepairPane } from "./repair-pane.tsx";
@@ -69,7 +69,7 @@ function usePuzzle(props: PuzzleCardProps) {
       void (
         isWon &&
         !isShown.current &&
-        recordProgress({ type: "puzzle-won", id: figure, moves: moves.length })
+        updateProgress({ type: "puzzle-won", id: figure, moves: moves.length })
       ),
     [game.position],
   );
@@ -205,7 +205,7 @@ function Controls(props: PartProps) {
 }
 
 const isRevealed = (id: string, key: string) => readProgress().hints[id]?.includes(key) ?? false;
-const revealHint = (id: string, key: string) => recordProgress({ type: "hint-revealed", id, key });
+const revealHint = (id: string, key: string) => updateProgress({ type: "hint-revealed", id, key });
 
 function AttackControls({ puzzle, figure, model: { game, playback } }: PartProps) {
   const { moves, forced = [] } = game.position;

@@ -5,7 +5,7 @@ import type { SearchProgress } from "#lib/explore";
 import { formatMoves } from "#lib/harness";
 import type { RepairVerdict } from "#puzzles/check-repair.ts";
 import { stageSeed } from "#puzzles/puzzle-game.ts";
-import { isRepairSaved, onProgress, readProgress, recordProgress } from "../client/progress-store.ts";
+import { isRepairSaved, onProgress, readProgress, updateProgress } from "../client/progress-store.ts";
 import type { FigureProps } from "../figures/frame.tsx";
 import { PuzzleClient } from "./puzzle-client.ts";
 import type { PlaybackModel } from "./use-playback.ts";
@@ -38,7 +38,7 @@ function useSavedText({ figure: id, original }: PuzzleSource) {
   const { text = original, beforeReset } = readProgress().repairs[id] ?? {};
   const edit = (next: string, backup = beforeReset) => {
     const repair = { text: next === original ? undefined : next, beforeReset: backup, timeMs: Date.now() };
-    recordProgress({ type: "repair-edited", id, repair });
+    updateProgress({ type: "repair-edited", id, repair });
   };
   const canUndoReset = text === original && beforeReset !== undefined;
   /** Restores the puzzle's code or, if that is what the editor has, the code from before the last reset. */
@@ -62,7 +62,7 @@ export function useRepair(source: PuzzleSource, game: PositionModel, playback: P
   const loaded = useRef<LoadedRepair | undefined>(undefined);
   const conclude = (text: string, verdict: RepairVerdict, attack?: string) => {
     setCheck({ text, state: "done", verdict });
-    recordProgress({ type: "repair-checked", id: figure, attack, isRepaired: verdict.outcome === "holds" });
+    updateProgress({ type: "repair-checked", id: figure, attack, isRepaired: verdict.outcome === "holds" });
   };
   // The reader may find an attack that the check misses. It overrules the verdict, and later checks try it first.
   useLayoutEffect(() => {

@@ -9,7 +9,7 @@ import { parsePassName } from "#engine/course/backups/passed-code.ts";
 import { toExercisePath } from "#engine/course/layers.ts";
 import { exercisePath, folders } from "#engine/course/paths.ts";
 import { listCheckedScores } from "#engine/progress/learner-progress.ts";
-import { getProgressPath, readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { getProgressPath, readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
 import { hashString } from "#lib/random";
 import { isFolder } from "#support/files.ts";
@@ -146,7 +146,7 @@ function serveFiles(root: string): Connect.NextHandleFunction {
     };
     try {
       if (url === "/progress.json") {
-        if (method === "POST") await recordProgress(root, ...JSON.parse(await text(request)));
+        if (method === "POST") await updateProgress(root, ...JSON.parse(await text(request)));
         return sendJson(readServedProgress(root));
       }
       const [, compiledSlug = "", target = ""] = /^\/compiled\/([\w-]+)\/([\w/-]+)\.json$/.exec(url) ?? [];

@@ -5,7 +5,7 @@ import { chaptersRoot } from "#engine/course/paths.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
 import { loadLearnerProgress } from "#engine/progress/learner-progress.ts";
 import { findLastFailure, listSavedHints } from "#engine/progress/part-state.ts";
-import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { bold, styleCode } from "#support/style.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { wrap } from "#support/wrap.ts";
@@ -66,7 +66,7 @@ export async function revealNextHint(
   const offered = listSavedHints(progress, rubric);
   const earlier = offered.filter(({ isRevealed }) => isRevealed);
   const next = onlyRepeats ? undefined : offered.find(({ isRevealed }) => !isRevealed);
-  if (next) await recordProgress(root, { type: "hint-revealed", id: rubric.part, key: next.key });
+  if (next) await updateProgress(root, { type: "hint-revealed", id: rubric.part, key: next.key });
   const hints = next ? [next] : earlier;
   const remaining = countHintsLeft(offered.filter((hint) => hint !== next));
   const footer =
@@ -93,7 +93,7 @@ async function rankIfShown(root: string, rubric: PartRubric, onlyRepeats: boolea
   const shown = next ? [next] : hints.filter(({ isRevealed }) => isRevealed);
   if (!shown.some(({ isUnranked }) => isUnranked)) return [];
   const suspects = await rankSuspects(root, rubric.part);
-  await recordProgress(root, { type: "suspects-ranked", part: rubric.part, suspects });
+  await updateProgress(root, { type: "suspects-ranked", part: rubric.part, suspects });
   const notice = `Your code has changed since it was graded. For a hint about where to look, first run: npm run grade ${rubric.part}`;
   return suspects ? [] : [...wrap(notice, 2), ""];
 }

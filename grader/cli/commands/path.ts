@@ -2,7 +2,7 @@ import { getSuiteMode, listChapters, readAssignment, readPathDefinition } from "
 import { formatPartRange, listChapterDeadlines, pathChoices } from "#engine/course/learning-path.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import { type LearnerProgress, loadLearnerProgress } from "#engine/progress/learner-progress.ts";
-import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { formatPathSequel } from "#engine/report/next-step.ts";
 import { formatPathProgress } from "#engine/report/path-text.ts";
 import { joinWords, pluralize } from "#lib/text";
@@ -42,7 +42,7 @@ async function choosePath(root: string, name: string): Promise<void> {
     throw new UsageError(
       "In this handout, the path is your assignment. You can still grade any other part by its number.",
     );
-  await recordProgress(root, { type: "path-chosen", choice });
+  await updateProgress(root, { type: "path-chosen", choice });
 }
 
 const marks = { passed: "✓", changed: "?", started: "◐", untouched: "·" } as const;

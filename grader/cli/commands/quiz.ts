@@ -6,7 +6,7 @@ import { chaptersRoot } from "#engine/course/paths.ts";
 import type { QuizQuestion } from "#engine/course/question.ts";
 import { listCheckedScores } from "#engine/progress/learner-progress.ts";
 import { getPartState } from "#engine/progress/part-state.ts";
-import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { pluralize } from "#lib/text";
 import { readPassedParts, regenerateOnSubmission } from "#quiz/on-submission.ts";
 import { openQuestionSource } from "#quiz/question-source.ts";
@@ -142,7 +142,7 @@ class QuizSession {
       }
       const isRight = choice === question.answer;
       if (!isRetry)
-        await recordProgress(chaptersRoot, {
+        await updateProgress(chaptersRoot, {
           type: "quiz-answered",
           id: question.id,
           isRight,

@@ -8,7 +8,7 @@ import { getSuiteMode, loadRubric, readPristineStubs } from "#engine/course/chap
 import { toExercisePath } from "#engine/course/layers.ts";
 import { chaptersRoot, exercisePath } from "#engine/course/paths.ts";
 import { listPartFiles } from "#engine/course/rubric.ts";
-import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { pluralize } from "#lib/text";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
@@ -65,7 +65,7 @@ async function restartSteps(root: string, { slug, parts }: ChapterTarget): Promi
   const { results, places, general } = readProgress(root);
   const known = [...Object.keys({ ...results, ...places }), ...(general.skips ?? []).map(({ part }) => part)];
   const reset = parts ?? known.filter((part) => slug.startsWith(part.slice(0, 2)));
-  await recordProgress(root, ...reset.map((part) => ({ type: "reset", part }) as const));
+  await updateProgress(root, ...reset.map((part) => ({ type: "reset", part }) as const));
 }
 
 async function planReset(

@@ -8,7 +8,7 @@ import { readBackups } from "#engine/course/backups/backup-store.ts";
 import { formatArchiveName } from "#engine/course/work-archive.ts";
 import { listCheckedScores, readLearnerCode } from "#engine/progress/learner-progress.ts";
 import { getPartState } from "#engine/progress/part-state.ts";
-import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { packEverything } from "./pack.ts";
 import { unpackArchive } from "./unpack.ts";
@@ -47,7 +47,7 @@ async function unpack(bytes: Buffer, name = "work.zip"): Promise<string> {
 
 async function recordPass(root: string): Promise<void> {
   const code = fingerprintPart(readLearnerCode(root, "90-counter"), "90.1", ["add.ts"]);
-  await recordProgress(root, {
+  await updateProgress(root, {
     type: "graded",
     summaries: [{ part: "90.1", status: "passed", points: 10, code }],
     timeMs: Date.now(),
@@ -80,7 +80,7 @@ test("carries ticks, quizzes and reading, and keeps the progress that is there",
   writeFiles(source, { [add]: "export const add = 1;" });
   await recordPass(source);
   for (const [i, root] of [source, target].entries()) {
-    await recordProgress(
+    await updateProgress(
       root,
       { type: "quiz-answered", id: `90.1/question:${i}`, isRight: true, day: "2027-01-01" },
       { type: "section-read", id: `90-counter/section-${i}`, sectionCount: 3 },
@@ -103,7 +103,7 @@ test("a score for other code doesn't displace a tick", async () => {
 test("takes only the valid entries of hostile progress, and none of its messages", async () => {
   writeFiles(target, { [add]: "export const add = 2;" });
   await recordPass(target);
-  await recordProgress(target, { type: "repair-edited", id: "90/mine", repair: { text: "// mine" } });
+  await updateProgress(target, { type: "repair-edited", id: "90/mine", repair: { text: "// mine" } });
   const suspects = [{ file: "a.ts", line: 1, function: "f", reason: "hostile" }];
   const code = { files: ["constructor"], fingerprint: 1, unwritten: [] };
   const progress = {

@@ -6,7 +6,7 @@ import { listFiles } from "#engine/course/list-files.ts";
 import { chaptersRoot, folders } from "#engine/course/paths.ts";
 import { describeNameClash, unpackWork } from "#engine/course/work-archive.ts";
 import { listCheckedScores } from "#engine/progress/learner-progress.ts";
-import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { planProgressImport } from "#engine/progress/transfer.ts";
 import { pluralize } from "#lib/text";
 import { displayPath, isFolder } from "#support/files.ts";
@@ -55,7 +55,7 @@ export async function unpackArchive(root: string, archivePath: string): Promise<
     readProgress(root),
     listCheckedScores(root),
   );
-  await recordProgress(root, event);
+  await updateProgress(root, event);
   return [
     `Unpacked ${pluralize(changes.size, "changed file")}${progress === undefined ? "" : " and the progress"} from ${name}.`,
     ...[...changes.keys()].map(

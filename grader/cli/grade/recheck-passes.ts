@@ -4,7 +4,7 @@ import { exercisePath } from "#engine/course/paths.ts";
 import { listPartFiles } from "#engine/course/rubric.ts";
 import { readLearnerCode } from "#engine/progress/learner-progress.ts";
 import type { CheckedScore } from "#engine/progress/part-state.ts";
-import { recordProgress } from "#engine/progress/progress-file.ts";
+import { updateProgress } from "#engine/progress/progress-file.ts";
 import { formatBrief } from "#engine/report/failures.ts";
 import { formatPartList } from "#engine/report/path-text.ts";
 import type { Grader, WorkOptions } from "#engine/runner/grader.ts";
@@ -44,7 +44,7 @@ export async function recheckAndPrint(
     if (passes.includes(part)) console.log(formatResult(verdict).join("\n"));
     return { verdict, timeMs, code: fingerprintPart(code, part, listPartFiles(verdict.rubric)) };
   };
-  return (await recheckPasses(due, grade, (event) => recordProgress(root, event))) !== undefined;
+  return (await recheckPasses(due, grade, (event) => updateProgress(root, event))) !== undefined;
 }
 
 function formatResult(verdict: PartVerdict): string[] {

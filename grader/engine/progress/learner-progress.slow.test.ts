@@ -7,7 +7,7 @@ import { exercisePath, projectRoot, solutionPath, suitePath } from "../course/pa
 import { withTempFolder } from "../course/temp-folder.ts";
 import { listCheckedScores, readLearnerCode } from "./learner-progress.ts";
 import { getPartState } from "./part-state.ts";
-import { recordProgress } from "./progress-file.ts";
+import { updateProgress } from "./progress-file.ts";
 
 test("a pass follows the code of the layers that it ran on", () =>
   withTempFolder(async (root) => {
@@ -20,7 +20,7 @@ test("a pass follows the code of the layers that it ran on", () =>
     };
     const pass = () => {
       const code = fingerprintPart(readLearnerCode(root, slug), "19.2", ["router.ts"]);
-      return recordProgress(root, {
+      return updateProgress(root, {
         type: "graded",
         summaries: [{ part: "19.2", status: "passed", code }],
         timeMs: Date.now(),

@@ -69,7 +69,7 @@ function reportDamage({ general }: ProgressRecord, location: string): void {
 let lastWrite: Promise<unknown> = Promise.resolve();
 
 /** Applies events to the record while no other process can. The calls of one process take effect in order. */
-export function recordProgress(root: string, ...events: LearnerEvent[]): Promise<void> {
+export function updateProgress(root: string, ...events: LearnerEvent[]): Promise<void> {
   const write = lastWrite.then(async () => {
     const lock = await waitForLock(root);
     try {

@@ -8,7 +8,7 @@ import { projectRoot, statePath } from "../course/paths.ts";
 import { applyEvents, type LearnerEvent, type PartSummary } from "./events.ts";
 import { convertOldFiles, convertOldProgress, convertOldStorage } from "./old-formats.ts";
 import { findLastFailure, findOpenStep, findResumeStep } from "./part-state.ts";
-import { getProgressPath, readProgress, recordProgress } from "./progress-file.ts";
+import { getProgressPath, readProgress, updateProgress } from "./progress-file.ts";
 import { parseProgress } from "./record.ts";
 import { planProgressImport, selectScores } from "./transfer.ts";
 
@@ -128,10 +128,10 @@ describe("the file", () => {
     const root = createTestFolder();
     // Each one waits for the other's first event, so that they really overlap.
     const write = (name: string) => `
-      import { readProgress, recordProgress } from "#engine/progress/progress-file.ts";
+      import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
       const root = ${JSON.stringify(root)};
       for (let i = 0; i < 50; i++) {
-        await recordProgress(root, { type: "hint-revealed", id: "01.1", key: "${name}" + i });
+        await updateProgress(root, { type: "hint-revealed", id: "01.1", key: "${name}" + i });
         while (readProgress(root).hints["01.1"].length < 2) await new Promise((resolve) => setTimeout(resolve));
       }`;
     const run = (name: string) =>
@@ -151,7 +151,7 @@ describe("the file", () => {
     onTestFinished(() => print.mockRestore());
     writeFileAtomic(getProgressPath(root), text);
     readProgress(root);
-    await recordProgress(root, { type: "hint-revealed", id: "01.1", key: "new" });
+    await updateProgress(root, { type: "hint-revealed", id: "01.1", key: "new" });
     const backup = readdirSync(statePath(root)).find((name) => name.includes("damaged")) as string;
     expect(readFileSync(statePath(root, backup), "utf8")).toBe(text);
     expect(readProgress(root).hints).toEqual({ "01.1": hints });
@@ -171,7 +171,7 @@ describe("the file", () => {
     // Only the two backups fail, so a writer that went ahead would replace the record.
     write.mockImplementationOnce(fail).mockImplementationOnce(fail);
     expect(readProgress(root).general.notice).toContain("the disk has room");
-    await expect(recordProgress(root)).rejects.toThrow("ENOSPC");
+    await expect(updateProgress(root)).rejects.toThrow("ENOSPC");
     expect(readFileSync(getProgressPath(root), "utf8")).toBe("{");
   });
 
@@ -183,7 +183,7 @@ describe("the file", () => {
       onTestFinished(() => print.mockRestore());
       writeFileAtomic(statePath(root, name), "{");
       readProgress(root);
-      await recordProgress(root);
+      await updateProgress(root);
       expect(readProgress(root).general.notice).toContain(name);
       expect(print.mock.calls).toEqual([[expect.stringContaining(name)]]);
     },
@@ -191,8 +191,8 @@ describe("the file", () => {
 
   test("a malformed event is refused, and doesn't hold up the next", async () => {
     const root = createTestFolder();
-    await expect(recordProgress(root, grade(1, { points: -1 }))).rejects.toThrow("malformed");
-    await recordProgress(root, ...history.map((event) => ({ timeMs: nowMs, ...event })));
+    await expect(updateProgress(root, grade(1, { points: -1 }))).rejects.toThrow("malformed");
+    await updateProgress(root, ...history.map((event) => ({ timeMs: nowMs, ...event })));
     expect(readProgress(root)).toEqual(play(...history));
   });
 });

@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { checkCode } from "#book/client/code-check.ts";
 import type { CodeCheckReply } from "#book/client/code-check-worker.ts";
 import { hasFullMarks, recheckProgress, unsavedCode } from "#book/client/progress.ts";
-import { onProgress, readScore, recordChecks, recordProgress } from "#book/client/progress-store.ts";
+import { onProgress, readScore, recordChecks, updateProgress } from "#book/client/progress-store.ts";
 import { listPartFiles, type PartRubric } from "#engine/course/rubric.ts";
 import type { LearnerEvent } from "#engine/progress/events.ts";
 import type { PartVerdict } from "#engine/runner/score.ts";
@@ -33,7 +33,7 @@ export function fingerprintParts(
 
 /** Records a grading in this page. Its results count as current until the next comparison with the code. */
 export function recordGrading(event: LearnerEvent & { type: "graded" }): void {
-  recordProgress(event);
+  updateProgress(event);
   const checks = event.summaries
     .filter(({ part, code }) => code?.fingerprint === readScore(part)?.code?.fingerprint)
     .map(({ part, code }) => [part, { fingerprint: code?.fingerprint }]);

@@ -1,7 +1,7 @@
 import MarkdownIt from "markdown-it";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { hasOurCode } from "#book/client/local-api.ts";
-import { readProgress, recordProgress } from "#book/client/progress-store.ts";
+import { readProgress, updateProgress } from "#book/client/progress-store.ts";
 import { type HintedFailure, listHints, withheldEdit } from "#engine/course/hints.ts";
 import { OurEdit, type WayOnProps } from "./way-on.tsx";
 
@@ -19,7 +19,7 @@ export function Hints({ failure, ...props }: WayOnProps & { failure: HintedFailu
   );
   const [next, ...later] = hints.filter(({ isRevealed }) => !isRevealed);
   const reveal = (key: string) => {
-    recordProgress({ type: "hint-revealed", id, key });
+    updateProgress({ type: "hint-revealed", id, key });
     setNewest(key);
   };
   // Opening the hints is a request for the first one. Our code always takes a click of its own.

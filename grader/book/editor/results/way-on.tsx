@@ -1,6 +1,6 @@
 /* The last hint in the workbench: our edit, the offer to continue from our code, what that changed, and its undo. */
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { listSkips, recordProgress, syncProgress } from "#book/client/progress-store.ts";
+import { listSkips, syncProgress, updateProgress } from "#book/client/progress-store.ts";
 import type { HintedEdit } from "#engine/course/hints.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
 import type { ChapterSteps } from "#engine/way-on/chapter-steps.ts";
@@ -95,7 +95,7 @@ function SkipOffer({
     if (offer.join() !== shown.offer.join())
       throw new Error("Your files have just changed, so read the offer again.");
     if (!(await workspace.replaceAll(texts, `before skipping ${formatStep(request)}`))) return;
-    recordProgress({ type: "skipped", skip: createSkip(request, texts.keys(), request.theirs, steps.stubs) });
+    updateProgress({ type: "skipped", skip: createSkip(request, texts.keys(), request.theirs, steps.stubs) });
     onReplaced();
   };
   return (
@@ -152,7 +152,7 @@ export function SkipNotice({ workspace, part: { part }, onReplaced }: WayOnProps
     const texts = await readReplacedTexts(workspace, skip);
     const question = `Go back to your ${joinWords([...texts.keys()])} from before the skip? The ⋯ menu will keep what you have now.`;
     if (!confirm(question) || !(await workspace.replaceAll(texts, "before the undo"))) return;
-    recordProgress({ type: "skip-undone", skip });
+    updateProgress({ type: "skip-undone", skip });
     onReplaced();
   };
   return (

@@ -2,7 +2,7 @@
 import { course } from "#book/client/course-path.ts";
 import { isLocalServer } from "#book/client/local-api.ts";
 import { recheckProgress, waitForScores } from "#book/client/progress.ts";
-import { confirmSaved, readProgress, recordProgress } from "#book/client/progress-store.ts";
+import { confirmSaved, readProgress, updateProgress } from "#book/client/progress-store.ts";
 import { removeStored, writeStored } from "#book/client/storage.ts";
 import {
   decodeWorkFile,
@@ -121,7 +121,7 @@ async function readUploads(slug: string, uploads: readonly File[]): Promise<Retu
 async function addProgress(archived: unknown): Promise<string[]> {
   const scores = await waitForScores();
   const { event, notes } = planProgressImport(archived, readProgress(), scores);
-  recordProgress(event);
+  updateProgress(event);
   if (!(await confirmSaved())) notes.push("The progress couldn't be saved, so keep the archive.");
   recheckProgress();
   return notes;
