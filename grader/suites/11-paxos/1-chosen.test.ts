@@ -66,16 +66,16 @@ describe("Step 1: Ballots", () => {
 });
 
 function drawPromises(random: Choices): PromiseReply[] {
-  const proposals = drawBallots(random, 4).map((proposed) => ({
-    ballot: proposed,
-    value: drawJson(random),
-  }));
+  const ballots = drawBallots(random, 4);
+  const proposalsBySlot = [1, 2, 10].map((slot) =>
+    ballots.map((proposed) => ({ slot, ballot: proposed, value: drawJson(random) })),
+  );
   return random.list(1, 5, (): PromiseReply => {
-    const slots = random.shuffle([1, 2, 10]).slice(0, random.int(4));
+    const reported = random.shuffle(proposalsBySlot).slice(0, random.int(4));
     return {
       type: "PromiseReply",
       ballot: ballot(20),
-      accepted: slots.map((used) => ({ slot: used, ...random.pick(proposals) })),
+      accepted: reported.map((proposals) => ({ ...random.pick(proposals) })),
     };
   });
 }
@@ -87,14 +87,16 @@ function sortValues(values: readonly Json[]): Json[] {
 /** Has every acceptor accept each command in a ballot of its own, and expects each distinct one to be listed once. */
 function assertChosenCommands(commands: readonly string[]): void {
   const acceptors = ["a1", "a2", "a3"];
-  const createValue = (command: string) => ({ command: [command] });
+  // The order of the fields differs from one ballot to the next.
+  const createValue = (command: string, i: number) =>
+    i % 2 === 0 ? { command: [command], seat: 1 } : { seat: 1, command: [command] };
   // Equal ballots are separate objects, as they are when they arrive in separate messages.
   const history = commands.flatMap((command, i) =>
     acceptors.map((acceptor) => ({
       acceptor,
       slot: 1,
       ballot: ballot(i + 1, `p${i + 1}`),
-      value: createValue(command),
+      value: createValue(command, i),
     })),
   );
   const actual = exercise.chosenValues(acceptors, structuredClone(history));

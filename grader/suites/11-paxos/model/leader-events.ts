@@ -19,6 +19,8 @@ export class LeaderEvents {
   readonly #config: LeaderConfig;
   readonly #rules: BallotRules;
   readonly #others: readonly NodeId[];
+  /** The slots in which a rival has got a value chosen. */
+  readonly #rivalSlots = new Set<number>();
 
   constructor(random: Choices, node: NodeDriver<LeaderMessage>, config: LeaderConfig, rules: BallotRules) {
     this.#random = random;
@@ -29,9 +31,6 @@ export class LeaderEvents {
   }
 
   list(hasRivals: boolean, isFlexible: boolean): NodeModel<LeaderMessage>["events"] {
-    const random = this.#random;
-    const catchUp = () =>
-      this.#node.deliver(random.pick(this.#others), { type: "CatchUp", fromSlot: random.size(1, 12) });
     return {
       becomeLeader: { weight: 2, run: () => this.#becomeLeader() },
       takeOver: { weight: 2, isEnabled: () => !this.#rules.isLeading, run: () => this.#takeOver() },
@@ -39,8 +38,16 @@ export class LeaderEvents {
       rival: { weight: hasRivals ? 1.5 : 0, run: () => this.#runRival() },
       steadyLoad: { weight: 0.3, run: () => this.#runSteadyLoad() },
       shortOfQuorum: { weight: isFlexible ? 2 : 0, run: () => this.#runShortOfQuorum() },
-      catchUp: { weight: this.#others.length > 0 ? 1.5 : 0, run: catchUp },
+      catchUp: { weight: this.#others.length > 0 ? 1.5 : 0, run: () => this.#requestCatchUp() },
     };
+  }
+
+  /** Has another leader ask for the slots that it lacks. It can have learned only those that are chosen. */
+  #requestCatchUp(): void {
+    let maxSlot = 1;
+    while (this.#rules.learnable.has(maxSlot) || this.#rivalSlots.has(maxSlot)) maxSlot++;
+    const from = this.#random.pick(this.#others);
+    this.#node.deliver(from, { type: "CatchUp", fromSlot: Math.min(maxSlot, this.#random.size(1, 12)) });
   }
 
   #becomeLeader(): void {
@@ -91,7 +98,10 @@ export class LeaderEvents {
     const { ballot, chosen } = this.#rules.acceptors.runRival(random, random.pick(["l2", "l0"]), slots);
     this.#node.note(ballot.proposer, `runs ballot ${formatBallot(ballot)}`);
     if (this.#others.length === 0) return;
-    for (const { slot, value } of chosen) this.#node.enqueue("l2", { type: "Chosen", slot, value });
+    for (const { slot, value } of chosen) {
+      this.#rivalSlots.add(slot);
+      this.#node.enqueue("l2", { type: "Chosen", slot, value });
+    }
   }
 
   /** Loses what is in flight, and then keeps the node busy. That mustn't postpone its timers. */
