@@ -241,9 +241,14 @@ export function repairFollowers(scene: RaftScene): void {
 }
 
 export function acknowledgeInStaleTerm(scene: RaftScene): void {
-  inherit(scene);
-  scene.run.step(`it got an acknowledgment of entry 3 from ${straggler}, for an earlier term`);
-  scene.node.deliver(straggler, ack(scene.state.sentTerm - 1, 3));
+  scene.run.step(`n1 led a term, and sent only ${straggler} 3 entries, which the next leader replaced`);
+  scene.win();
+  for (let i = 0; i < 3; i++) scene.propose();
+  scene.pause();
+  scene.holdAck(straggler);
+  inherit(scene, 4);
+  scene.run.step(`it got ${straggler}'s acknowledgment from its earlier term`);
+  scene.release(straggler);
   scene.pause();
   scene.model.actions.catchUp();
 }
@@ -281,8 +286,11 @@ export function rejectAfterDeposal(scene: RaftScene): void {
 
 export function rejectInStaleTerm(scene: RaftScene): void {
   inherit(scene);
-  scene.run.step("it got a rejection from an earlier term");
-  scene.node.deliver("n3", rejection(scene.state.sentTerm - 1, 0));
+  scene.run.step("it was deposed, won again, and got a rejection from the term in between");
+  scene.sendEntries(scene.elect(["n3"]), 3);
+  scene.pause();
+  scene.win();
+  scene.node.deliver("n3", rejection(scene.rival.term, 0));
   scene.awaitHeartbeat();
 }
 

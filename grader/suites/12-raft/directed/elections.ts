@@ -163,11 +163,13 @@ export function sendWorthlessVotes(model: RaftServerModel): void {
   deliver(model, late, voteReply(oldTerm, true));
 }
 
-/** Has a candidate learn of a higher term from a reply, and then lose its next election. */
+/** Has a candidate learn of higher terms from two replies, and then lose its next election. */
 export function defeatCandidate(model: RaftServerModel): void {
-  const [voter] = drawPeers(model);
+  const [first, second] = drawPeers(model);
   const term = startElection(model);
-  deliver(model, voter, voteReply(term + 2, false));
+  deliver(model, first, voteReply(term + 2, false));
+  // The server is a follower by now, and must still adopt the term.
+  deliver(model, second, voteReply(term + 4, false));
   model.actions.loseElection();
 }
 

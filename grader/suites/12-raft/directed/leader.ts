@@ -33,6 +33,8 @@ function leadAgain(scene: RaftScene, removesWitness: boolean): void {
   for (let i = 0; i < 6; i++) scene.propose();
   scene.pause();
   scene.replicateTo("n2");
+  const lastAck = scene.held.get("n2");
+  if (lastAck) scene.held.set("stale", lastAck);
   const rival = scene.elect(["n3"]);
   scene.extend(rival, 1);
   if (removesWitness) scene.reconfigure(rival, "n2");
@@ -220,12 +222,8 @@ export const leaderSweep: RaftSweep = {
     acknowledge(...followers),
     deposal,
     {
-      text: "got acknowledgments from an earlier term",
-      run: (scene) => reply(scene, followers, (term, lastIndex) => ack(term - 1, lastIndex)),
-    },
-    {
       text: "got rejections",
-      run: (scene) => reply(scene, ["n3", straggler], (term) => rejection(term, 1)),
+      run: (scene) => reply(scene, [straggler, straggler], (term) => rejection(term, 0)),
     },
     {
       text: "got acknowledgments from servers outside its configuration",
@@ -240,16 +238,6 @@ export const leaderSweep: RaftSweep = {
       text: "got Compact for its whole log",
       needs: "compaction",
       run: (scene) => scene.compact(scene.state.log.entries.length),
-    },
-    {
-      text: "got acknowledgments of a snapshot from an earlier term",
-      needs: "compaction",
-      run: (scene) =>
-        reply(scene, followers, (term, matchIndex) => ({
-          type: "InstallSnapshotReply",
-          term: term - 1,
-          matchIndex,
-        })),
     },
     ...changes,
     change("AddServer", "n3"),
@@ -280,7 +268,14 @@ export const establishedLeaderSweep: RaftSweep = {
 export const newLeaderSweep: RaftSweep = { ...establishedLeaderSweep, starts: [elected] };
 
 /** A leader in its second term. */
-export const reelectedLeaderSweep: RaftSweep = { ...establishedLeaderSweep, starts: [reelected] };
+export const reelectedLeaderSweep: RaftSweep = {
+  ...establishedLeaderSweep,
+  starts: [reelected],
+  events: [
+    ...leaderSweep.events,
+    { text: "got a duplicate of that acknowledgment", run: (scene) => scene.release("stale") },
+  ],
+};
 
 /** Requests to add or remove another server, once the leader has committed an entry of its own. */
 export const singleChangeSweep: RaftSweep = {

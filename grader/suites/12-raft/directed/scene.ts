@@ -1,6 +1,6 @@
 import { type NodeDriver, type RunContext, varyNumber } from "#engine/testkit/index.ts";
 import { app, type Json, type NodeId } from "#lib/sim";
-import type { Exercise, RaftMessage } from "#protocol/12-raft";
+import type { Exercise, LastEntry, RaftMessage } from "#protocol/12-raft";
 import { compareLogs, getLastEntry } from "../model/logs.ts";
 import type { RivalTerm } from "../model/peers.ts";
 import { RaftServerModel } from "../model/server.ts";
@@ -253,27 +253,34 @@ export class RaftScene {
     this.pause();
   }
 
+  /** Has a peer ask for a vote. By default, it has all of the server's entries that a candidate of that term can have. */
+  askForVote(from: NodeId, term: number, last?: LastEntry): void {
+    const { cluster, log } = this.state;
+    const earlier = log.entries.filter((entry) => entry.term < term);
+    this.node.deliver(from, cluster.requestVote(from, term, last ?? getLastEntry(earlier)));
+  }
+
   /** Asks for every vote that the server must deny: in a past term, a second one in its term, and for outdated logs. */
   askForVotes(): void {
     const { node, state } = this;
     if (state.config.preVote && !state.mayBeLeading) node.advance(state.config.electionMinMs + 2 * lagMs);
     this.run.step("candidates asked for its vote");
-    const ask = (from: NodeId, term: number, last = getLastEntry(state.log.entries)) => {
-      node.deliver(from, { type: "RequestVote", term, ...last });
+    const ask = (from: NodeId, term: number, last?: LastEntry) => {
+      this.askForVote(from, term, last);
       this.pause();
     };
     const term = state.sentTerm;
     const { entries } = state.log;
-    // Nobody has an entry from a later term than its own. The log is otherwise complete, so only the term is a reason to deny.
-    if (term > 1) ask(straggler, term - 1, getLastEntry(entries.filter((entry) => entry.term < term)));
+    if (term > 1) ask(straggler, term - 1);
     if (term > 0) ask(straggler, term);
     if (state.votes.get(term) === straggler) ask("n4", term);
     if (entries.length === 0) return;
-    const nextTerm = state.maxTerm + 1;
     const { lastLogIndex, lastLogTerm } = getLastEntry(entries);
+    // A crash can keep new entries and lose the term that came with them.
+    const nextTerm = Math.max(state.maxTerm, lastLogTerm) + 1;
     ask(straggler, nextTerm, getLastEntry(entries.slice(0, -1)));
     if (lastLogTerm > 1)
-      ask(straggler, nextTerm, { lastLogIndex: lastLogIndex + 5, lastLogTerm: lastLogTerm - 1 });
+      ask("n4", nextTerm, { lastLogIndex: lastLogIndex + 5, lastLogTerm: lastLogTerm - 1 });
   }
 
   /** Has the server campaign, and gives it the votes of every non-member and of one member too few. */
@@ -286,8 +293,11 @@ export class RaftScene {
     const { members, setup } = state;
     const count = Math.floor(members.length / 2) - Number(members.includes(self));
     const minority = setup.peerIds.filter((id) => members.includes(id)).slice(0, count);
-    for (const id of [...setup.peerIds.filter((peer) => !members.includes(peer)), ...minority])
+    for (const id of [...setup.peerIds.filter((peer) => !members.includes(peer)), ...minority]) {
+      // A peer that has voted for the server can't go on to win the same term.
+      state.cluster.getPeer(id).votes.set(state.sentTerm, self);
       this.node.deliver(id, { type: "RequestVoteReply", term: state.sentTerm, voteGranted: true });
+    }
     this.pause();
   }
 

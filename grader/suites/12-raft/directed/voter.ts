@@ -3,8 +3,9 @@
 import type { NodeId } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
 import { getLastEntry } from "../model/logs.ts";
+import type { RivalTerm } from "../model/peers.ts";
 import { lagMs, type RaftFeature, self } from "../model/setup.ts";
-import { outsiders, type RaftScene } from "./scene.ts";
+import { outsiders, type RaftScene, straggler } from "./scene.ts";
 import type { RaftStep, RaftSweep } from "./sweep.ts";
 
 /** Has the server follow a leader, store its entries, and then lose contact with it. */
@@ -20,13 +21,19 @@ function loseContact({ node, state: { config } }: RaftScene): void {
   if (config.preVote) node.advance(config.electionMinMs + 2 * lagMs);
 }
 
-function askForVote({ node, state }: RaftScene, from: NodeId, term: number): void {
-  node.deliver(from, { type: "RequestVote", term, ...getLastEntry(state.log.entries) });
+/** Has the server enter a term without voting, and without an entry from that term, which would rule out every candidate. */
+function abstain(scene: RaftScene): void {
+  follow(scene);
+  scene.sendEntries(scene.elect(["n2"]), 0, 0);
+  scene.pause();
+  loseContact(scene);
 }
 
+/** Has the server vote for n3, which has inherited entries that the server lacks. */
 function vote(scene: RaftScene): void {
   follow(scene);
-  askForVote(scene, "n3", scene.elect(["n3"]).term);
+  if (scene.has.replication) scene.extend(scene.rival, 1);
+  scene.askForVote("n3", scene.elect(["n3"]).term);
 }
 
 /** Has a peer answer the server's latest RequestVote, unless that is no longer in flight. */
@@ -58,7 +65,7 @@ const candidate: RaftStep = {
 };
 
 const starts: RaftStep[] = [
-  { text: "was a follower that hadn't voted", run: follow },
+  { text: "was a follower that hadn't voted", run: abstain },
   voter,
   candidate,
   { text: "was the leader", run: lead },
@@ -128,7 +135,7 @@ const newerDenial = send("got a denied vote from a later term", ["n4"], 1, denia
 
 const newerCandidate: RaftStep = {
   text: "got RequestVote from n4 for the next term",
-  run: (scene) => askForVote(scene, "n4", scene.state.sentTerm + 1),
+  run: (scene) => scene.askForVote("n4", scene.state.sentTerm + 1),
 };
 
 const timeout: RaftStep = { text: "waited for an election timeout", run: (scene) => void scene.campaign() };
@@ -136,17 +143,26 @@ const timeout: RaftStep = { text: "waited for an election timeout", run: (scene)
 const newerRejection = send("got a rejection from a later term", ["n4"], 1, rejection);
 
 const currentCandidate: RaftStep = {
-  text: "got RequestVote from n4 for its current term",
-  run: (scene) => askForVote(scene, "n4", scene.state.sentTerm),
+  text: `got RequestVote from ${straggler} for its current term`,
+  run: (scene) => scene.askForVote(straggler, scene.state.sentTerm),
 };
+
+/**
+ * Has the leader commit new entries, and returns the last index to send. That is an inherited entry if the server lacks
+ * one, because an entry from its own term would make it deny every candidate, even if it had forgotten its vote.
+ */
+function extendPastServer(scene: RaftScene, rival: RivalTerm, count: number): number {
+  const { length } = rival.log;
+  scene.extend(rival, count);
+  return scene.model.rivals.findMatchIndex(rival) < length ? length : rival.log.length;
+}
 
 const newEntry: RaftStep = {
   text: "got a new entry",
   needs: "replication",
   run(scene) {
     const rival = scene.findLeader();
-    scene.extend(rival, 1);
-    scene.sendEntries(rival, 0);
+    scene.sendEntries(rival, 0, extendPastServer(scene, rival, 1));
   },
 };
 
@@ -183,8 +199,7 @@ const newSnapshot: RaftStep = {
   needs: "compaction",
   run(scene) {
     const rival = scene.findLeader();
-    scene.extend(rival, 2);
-    scene.sendSnapshot(rival, rival.commitIndex);
+    scene.sendSnapshot(rival, extendPastServer(scene, rival, 2));
   },
 };
 
@@ -300,7 +315,7 @@ export const obsoleteSnapshotSweep: RaftSweep = { starts, events: [obsoleteSnaps
 export const durableVoteSweep: RaftSweep = {
   starts: [
     { text: "had just started", run() {} },
-    { text: "had voted for n3", run: (scene) => askForVote(scene, "n3", 1) },
+    { text: "had voted for n3", run: (scene) => scene.askForVote("n3", 1) },
   ],
   events: [newerCandidate, timeout],
   probe(scene) {
@@ -308,7 +323,7 @@ export const durableVoteSweep: RaftSweep = {
     // A crash between two writes could have given the new candidate the previous term's vote.
     if (scene.state.sentTerm > 0) {
       scene.run.step("n4 asked for its vote in the last term that it had sent");
-      askForVote(scene, "n4", scene.state.sentTerm);
+      scene.askForVote("n4", scene.state.sentTerm);
       scene.pause();
     }
     scene.askForVotes();
@@ -338,7 +353,7 @@ export const durableTermSweep: RaftSweep = {
       text: "got a heartbeat, and then RequestVote for the same term",
       run(scene) {
         hearFromNewLeader(scene);
-        askForVote(scene, "n4", scene.rival.term);
+        scene.askForVote("n4", scene.rival.term);
       },
     },
     newerDenial,
@@ -362,8 +377,8 @@ export const voterPairSweep: RaftSweep = {
     newerDenial,
     newerCandidate,
     {
-      text: "got RequestVote from n2 for the latest term",
-      run: (scene) => askForVote(scene, "n2", scene.state.maxTerm),
+      text: `got RequestVote from ${straggler} for the latest term`,
+      run: (scene) => scene.askForVote(straggler, scene.state.maxTerm),
     },
     { text: "got n4's answer to its RequestVote", run: (scene) => deliverVote(scene, "n4") },
   ],

@@ -41,6 +41,8 @@ export class PeerCluster {
   readonly rivalTerms: RivalTerm[] = [];
   /** Every entry that is committed, whether or not the server under test knows it. */
   committed: WholeLog = [];
+  /** The request of each candidacy, by candidate and term. */
+  readonly #voteRequests = new Map<string, RequestVote>();
   readonly #setup: RaftSetup;
   readonly #random: Choices;
   readonly #skipsTerms: boolean;
@@ -74,9 +76,17 @@ export class PeerCluster {
     });
   }
 
+  /** Returns a peer's request for votes. Its log can't change during a candidacy, so a term's first `last` stands. */
+  requestVote(id: NodeId, term: number, last: LastEntry): RequestVote {
+    const request = this.#voteRequests.get(`${id} ${term}`) ?? { type: "RequestVote", term, ...last };
+    this.#voteRequests.set(`${id} ${term}`, request);
+    return request;
+  }
+
   /** Starts a candidacy, and asks other peers until it has a majority. Returns its request. */
   campaign(candidate: SimulatedPeer, term: number): RequestVote {
     const request: RequestVote = { type: "RequestVote", term, ...getLastEntry(candidate.log) };
+    this.#voteRequests.set(`${candidate.id} ${term}`, request);
     candidate.term = term;
     candidate.votes.set(term, candidate.id);
     for (const id of this.#random.shuffle(this.getMembers(candidate.log))) {

@@ -36,25 +36,19 @@ export class RivalActions {
     );
     if (candidates.length === 0) return;
     const peer = this.#random.pick(candidates);
-    if (type === "RequestVote") {
-      peer.term = Math.max(peer.term, term);
-      peer.votes.set(term, peer.id);
-    }
-    this.#send(peer.id, { type, term, ...this.#drawLastEntry(term) });
+    const last = this.#drawLastEntry(term);
+    if (type === "PreVote") return this.#send(peer.id, { type, term, ...last });
+    peer.term = Math.max(peer.term, term);
+    peer.votes.set(term, peer.id);
+    this.#send(peer.id, cluster.requestVote(peer.id, term, last));
   }
 
-  /**
-   * Draws a candidate's last entry, close to the server's. It may even be from the election's own term, so that a
-   * server that has forgotten its vote isn't saved by the election restriction.
-   */
+  /** Draws a candidate's last entry, which is close to the server's, but from before the election's term. */
   #drawLastEntry(term: number): LastEntry {
     const random = this.#random;
     const own = getLastEntry(this.#state.log.entries);
     const isClose = this.#state.setup.has.replication && random.chance(0.6);
-    const lastLogTerm = Math.min(
-      Math.max(term - 1, own.lastLogTerm),
-      own.lastLogTerm + (isClose ? random.pick([0, 0, 1, -1]) : 0),
-    );
+    const lastLogTerm = Math.min(term - 1, own.lastLogTerm + (isClose ? random.pick([0, 0, 1, -1]) : 0));
     const lastLogIndex = own.lastLogIndex + (isClose ? random.pick([0, 1, -1, -1, 1000]) : 0);
     return lastLogTerm > 0 && lastLogIndex > 0
       ? { lastLogIndex, lastLogTerm }

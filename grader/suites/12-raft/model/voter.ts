@@ -136,11 +136,15 @@ export class VoterRules {
             `${summary}, but ${self} is in term ${term}. Expected a denial, got a vote`,
           ]
         : undefined;
+    const earlierVotes = state.votes.has(term)
+      ? [state.votes.get(term)]
+      : (this.#unsentVotes.get(term) ?? []);
+    // Repeating a vote is harmless, even if the server's log has grown since it was cast.
+    if (voteGranted && earlierVotes.includes(from)) return undefined;
     if (voteGranted)
       return this.#findGrantProblem(request, summary, anomalies.outdatedCandidate.of(self, from));
     const possibleVotes = [
-      state.votes.get(term) ?? from,
-      ...(state.votes.has(term) ? [] : (this.#unsentVotes.get(term) ?? [])),
+      ...earlierVotes,
       ...state
         .listRecent("RequestVote")
         .flatMap((other) => (other.message.term === term && !other.isAnswered ? [other.from] : [])),
