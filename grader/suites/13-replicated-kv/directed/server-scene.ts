@@ -43,8 +43,7 @@ export class ServerScene {
 
   /** Starts a term, and tells the server. Its proposals are lost, but its ReadIndex requests can still be confirmed. */
   elect(leader: NodeId): void {
-    const { reads, leaseMs } = this.model.config;
-    this.log.elect(leader, reads === "lease" ? leaseMs : 0);
+    this.log.elect(leader, this.model.grantedLeaseMs);
     this.log.announce();
   }
 
@@ -117,7 +116,7 @@ export class ServerScene {
   /** Confirms the oldest or the newest ReadIndex that is outstanding. */
   confirm(which: "oldest" | "newest" = "oldest"): void {
     const { log } = this;
-    log.confirm(which === "oldest" ? 0 : log.confirmable.length - 1, this.model.config.leaseMs);
+    log.confirm(which === "oldest" ? 0 : log.confirmable.length - 1, this.model.grantedLeaseMs);
   }
 
   /** Has the log deliver what it owes the server, one message at a time, with the confirmations first. */

@@ -108,6 +108,14 @@ export function checkHistoryWithoutExpiry(work: Exercise): void {
       model.restore(0, true);
       perform(model, workload);
       model.finish();
+      run.step("a put and a cas wrote the value that was already there");
+      const [key] = listKeys();
+      const value = vary("v1");
+      for (let i = 0; i < 2; i++) model.applyNew("c1", key, { op: "put", key, value });
+      model.applyNew("c1", key, { op: "cas", key, expected: value, value });
+      run.step("the store restored the same snapshot again");
+      model.restore(0, true);
+      model.finish();
     },
   ]);
 }

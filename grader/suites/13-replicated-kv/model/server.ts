@@ -124,13 +124,17 @@ export class ServerModel
     };
   }
 
+  /** The length of the leases that the log grants, and waits out before an election. */
+  get grantedLeaseMs(): number {
+    return this.config.reads === "lease" ? this.config.leaseMs : 0;
+  }
+
   #createLogEvents(): NodeModel<ServerMessage>["events"] {
     const random = this.random;
     const log = this.log;
-    const { leaseMs } = this.config;
     const { elections, snapshots } = this.options;
     const isBehind = () => log.nextRecord !== undefined;
-    const confirm = () => log.confirm(random.int(log.confirmable.length), leaseMs);
+    const confirm = () => log.confirm(random.int(log.confirmable.length), this.grantedLeaseMs);
     return {
       commit: {
         weight: 6,
@@ -210,7 +214,7 @@ export class ServerModel
   #getAtLeaseEnd(): void {
     const random = this.random;
     const node = this.node;
-    if (random.chance(0.5)) this.log.confirm(0, this.config.leaseMs);
+    if (random.chance(0.5)) this.log.confirm(0, this.grantedLeaseMs);
     const lease = this.log.reads.findLast(({ confirmedMs }) => confirmedMs !== undefined);
     if (!lease) return;
     const atMs = lease.sentMs + this.#requests.reads.usableMs + random.pick([1, 1, -leaseMarginMs]);
@@ -233,7 +237,7 @@ export class ServerModel
     this.pause(pauseMs);
     // This hides the pause from a server that backs up its timer with the wall clock.
     if (random.chance(0.3)) node.jumpClock(-pauseMs);
-    if (isConfirmationLate && this.log.confirmable.length > 0) this.log.confirm(0, leaseMs);
+    if (isConfirmationLate && this.log.confirmable.length > 0) this.log.confirm(0, this.grantedLeaseMs);
     get();
     node.settle();
   }
@@ -265,7 +269,7 @@ export class ServerModel
   }
 
   #elect(leader: NodeId): void {
-    this.log.elect(leader, this.config.reads === "lease" ? this.config.leaseMs : 0);
+    this.log.elect(leader, this.grantedLeaseMs);
     // An Expire that is proposed before the news arrives is lost or refused.
     if (this.#expiries.countdowns.size > 0 && this.random.chance(0.4)) this.#awaitExpiry();
     if (this.log.refusals.length > 0 && this.random.chance(0.5)) this.log.refuse();
@@ -279,7 +283,7 @@ export class ServerModel
     this.node.settle();
     log.commit();
     const confirmAll = () => {
-      for (let count = log.confirmable.length; count > 0; count--) log.confirm(0, this.config.leaseMs);
+      for (let count = log.confirmable.length; count > 0; count--) log.confirm(0, this.grantedLeaseMs);
     };
     if (this.random.chance(0.5)) confirmAll();
     if (this.options.snapshots && log.nextRecord && this.random.chance(0.2))
