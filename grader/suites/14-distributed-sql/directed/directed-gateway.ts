@@ -121,7 +121,7 @@ export class DirectedGateway extends GatewayModel {
     isolation: InteractiveOptions["isolation"],
     isTagged: boolean,
   ): void {
-    const startTs = this.contract.openSnapshots.shift() ?? this.world.issueTimestamp();
+    const startTs = this.contract.openTxns.shift()?.startTs ?? this.world.issueTimestamp();
     this.execute(statements, isTagged, { isolation, startTs, priorityTs: startTs - 14.875 });
   }
 

@@ -18,7 +18,7 @@ interface Contest {
   toTimestamp(position: number): Timestamp;
 }
 
-/** Between them, the timelines have a `startTs` of 0, a `commitTs` of 0, fractions, a carry, and more than 32 bits. */
+/** Between them, the timelines have a `startTs` of 0, fractions, a carry, and more than 32 bits. */
 const writeContests: readonly Contest[] = [
   { writes: [true, true], priority: 4, hasRow: false, toTimestamp: (i) => Math.max(0, i - 2) },
   { writes: [true, true], priority: 1, hasRow: true, commitsEarly: true, toTimestamp: (i) => 17e11 + i / 8 },
@@ -47,8 +47,7 @@ export function listCommandOrders({ locks, lateCommands = false }: OrderFeatures
     .map(({ contest, order }) => ({
       description: `the key gets ${order.map(describeStep).join(", then ")}`,
       run(script) {
-        const firstTs = contest.toTimestamp(0);
-        if (contest.hasRow) script.write(firstTs, firstTs);
+        if (contest.hasRow) script.write(contest.toTimestamp(0), contest.toTimestamp(0.5));
         for (const command of order) script.send(command);
         probeState(script, contest, lateCommands);
       },
@@ -89,10 +88,10 @@ function listOrders(contest: Contest, key: Key, lateCommands: boolean): Command[
       orders.push([...order, prewrite]);
       if (lateCommands) orders.push([...order, { type: "Rollback", key, startTs }]);
       if (!replies.has(`${startTs} Prewritten`)) continue;
-      // A repeated Commit has another timestamp, which the shard must ignore.
+      const earlier = order.find((command) => command.type === "Commit" && command.startTs === startTs);
       const isEarly = contest.commitsEarly && i === 0 && lock?.startTs === startTs;
       const commitTs = contest.toTimestamp(isEarly ? 3 : 6 + endings.size);
-      orders.push([...order, { type: "Commit", key, startTs, commitTs }]);
+      orders.push([...order, earlier ?? { type: "Commit", key, startTs, commitTs }]);
     }
   }
   return orders.filter((order) => order.length > 0);

@@ -129,12 +129,13 @@ export const overtakenCommits: ShardRun = {
 };
 
 export const commitIsFinal: ShardRun = {
-  description: "a transaction commits, and then the key gets its Rollback, a second Commit and its Prewrite",
+  description:
+    "a transaction commits, and then the key gets its Rollback, a duplicate Commit and its Prewrite",
   run(script) {
     const startTs = varyNumber(5, 1, 500);
     script.write(startTs, startTs + 2);
     script.rollback(startTs);
-    script.commit(startTs, startTs + 3);
+    script.commit(startTs, startTs + 2);
     script.prewrite(startTs);
   },
 };

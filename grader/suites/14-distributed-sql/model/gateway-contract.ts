@@ -27,14 +27,16 @@ import { describeCommand } from "./store.ts";
  */
 export const tagTable = "tags";
 
+import type { OpenTxn } from "./steps.ts";
+
 const commandTypes = ["Get", "Prewrite", "Commit", "Rollback"];
 
 /** Follows a gateway's messages, attributes each to an attempt, and applies the rules and deadlines. */
 export class GatewayContract {
   /** The transactions that the gateway has got since it last started. */
   txns: ClientTxn[] = [];
-  /** The snapshots of the interactive transactions that are between two steps. They outlive a crash. */
-  readonly openSnapshots: Timestamp[] = [];
+  /** The options for the next step of the interactive transactions that are between two steps. They outlive a crash. */
+  readonly openTxns: OpenTxn[] = [];
   readonly commitRules: CommitRules;
   /** Counts messages, to order those within one millisecond. */
   step = 0;
@@ -157,7 +159,8 @@ export class GatewayContract {
     this.commitRules.checkExecuted(txn, message);
     if (!txn.interactive) return;
     checkReportedSnapshot(txn, message, this.commitRules.requestSteps);
-    if (!this.commitRules.hasWrites(txn)) this.openSnapshots.push(message.startTs as Timestamp);
+    if (!this.commitRules.hasWrites(txn))
+      this.openTxns.push({ ...txn.interactive, startTs: message.startTs as Timestamp });
   }
 
   /** Request IDs are the gateway's own business, so any later request counts as a retransmission. */

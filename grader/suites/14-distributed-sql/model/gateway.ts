@@ -140,7 +140,7 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
       this.contract.active.length > 0 || (this.#features.faults === true && random.chance(0.5));
     const { levels } = this.#features;
     const statements = random.list(random.chance(0.95) ? 1 : 0, 3, () => this.world.sql.drawStatement());
-    const step = levels && drawStep(random, levels, statements, this.world, this.contract.openSnapshots);
+    const step = levels && drawStep(random, levels, statements, this.world, this.contract.openTxns);
     this.execute(step?.statements ?? statements, isTagged, step?.interactive);
   }
 
