@@ -98,7 +98,8 @@ export function drawRowGroup(random: Choices, domains: Domains): RowGroup {
     return { min: domain[low] as Cell, max: domain[random.between(low, domain.length - 1)] as Cell };
   };
   const zoneMaps = Object.entries(domains).map(([name, domain]) => [name, drawZoneMap(name, domain)]);
-  return { rowCount: random.size(1, 200), zoneMaps: Object.fromEntries(zoneMaps) };
+  // It takes three rows to have a cell between the minimum and the maximum.
+  return { rowCount: random.size(3, 200), zoneMaps: Object.fromEntries(zoneMaps) };
 }
 
 /** Searches each zone map for a value that satisfies the condition. If one does, so does an endpoint or an operand. */
