@@ -1,4 +1,4 @@
-/* The posts and queries of 16.1. They all stay within the facts at the top of the stub. */
+/* The posts and queries of 16.1. They stay within the stub's limits, but only the month's workload has its four bursts. */
 import { type Choices, vary } from "#engine/testkit/index.ts";
 import type { Post } from "#protocol/16-nosql-models";
 import type { PostQuery } from "../model/post-table.ts";
@@ -61,18 +61,25 @@ export function createBoundaryWorkload(channel: string): ChatWorkload {
 
 /** Has two authors post in the same second, and then one author twice. Other posts come between, to vary the IDs. */
 export function createTiedWorkload(channel: string): ChatWorkload {
+  // While "live" is busy, no other channel is, and it has at most 60 posts in a second.
+  const isLive = channel === "live";
+  // A gap of 239 puts two IDs 240 apart, which gives them the same remainder for many likely divisors. So do the others.
+  const gaps = isLive ? [0, 31, 39, 47] : [0, 127, 199, 239];
   const posts = ["bob", "alice"].flatMap((author, round) =>
-    // IDs that are 128, 200 or 240 apart have the same remainder for many likely divisors.
-    (round === 0 ? [0, 11] : [0, 127, 199, 239]).flatMap((gap) => {
+    (round === 0 ? [0, 11] : gaps).flatMap((gap) => {
       const sentAt = 95 + 100 * round + gap;
-      const between = countTo(gap).map((i) => ({ channel: `team${i}`, author: `user${i}`, sentAt }));
+      const between = countTo(gap).map((i) => ({
+        channel: isLive ? channel : `team${i}`,
+        author: `user${i}`,
+        sentAt,
+      }));
       return [{ channel, author: "alice", sentAt }, ...between, { channel, author, sentAt }];
     }),
   );
   const numbered = assignIds(posts);
   return {
     posts: numbered,
-    queries: numbered.filter((post) => post.channel === channel).flatMap(listSpansAround),
+    queries: numbered.filter(({ author }) => author === "alice").flatMap(listSpansAround),
   };
 }
 
