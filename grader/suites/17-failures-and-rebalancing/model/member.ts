@@ -30,6 +30,7 @@ interface RelayRequest {
   readonly target: NodeId;
   readonly atMs: number;
   isRelayed: boolean;
+  isAnswered: boolean;
 }
 
 /** Tests a member with generated sequences of events. */
@@ -55,6 +56,8 @@ export class MemberModel
   readonly #ackCounts = new Map<string, number>();
   /** The requests that the member relayed as its own origin, keyed by the seq that it chose. */
   readonly #renamedRequests = new Map<number, RelayRequest>();
+  /** The probes that peers have asked the member to relay, by origin and seq. */
+  readonly #requestedProbes = new Set<string>();
   #requests: RelayRequest[] = [];
   #gossip: GossipRules | undefined;
   #hasUsedDisk = false;
@@ -138,12 +141,11 @@ export class MemberModel
   #requestRelay(): void {
     const from = this.random.pick(this.peers);
     const target = this.random.pick(this.peers.filter((id) => id !== from));
-    this.node.deliver(from, {
-      type: "PingReq",
-      seq: this.#drawSeq(),
-      target,
-      updates: this.#drawUpdates(from, 0.3),
-    });
+    let seq = this.#drawSeq();
+    // The drawn number may be the member's own, which can be too large to increment.
+    for (let next = 2; this.#requestedProbes.has(`${from} ${seq}`); next++) seq = next;
+    this.#requestedProbes.add(`${from} ${seq}`);
+    this.node.deliver(from, { type: "PingReq", seq, target, updates: this.#drawUpdates(from, 0.3) });
   }
 
   /** Loses all of one period's Pings, so that the only Ack in that period is one that the member forwards. */
@@ -195,15 +197,28 @@ export class MemberModel
     for (const update of message.updates) this.#gossip?.onUpdate(update);
     if (message.type === "Ping") this.#expectAck(from, message, `a Ping from ${from}`);
     else if (message.type === "PingReq") this.#expectRelay(from, message.seq, message.target);
-    else if (message.origin !== this.self) this.#expectAck(message.origin, message, `an Ack from ${from}`);
-    else {
+    else if (message.origin !== this.self) {
+      const request = this.#requests.find(
+        ({ origin, seq }) => origin === message.origin && seq === message.seq,
+      );
+      this.#expectForward(from, message, request);
+    } else {
       const request = this.#renamedRequests.get(message.seq);
       this.#renamedRequests.delete(message.seq);
       if (!request) return this.probeRules.onAck(message.seq);
-      // A relay with a table may forget a request once the origin's period is over.
-      const isRequired = this.node.nowMs < request.atMs + this.config.periodMs - this.config.ackTimeoutMs;
-      this.#expectAck(request.origin, request, `an Ack from ${from}`, isRequired);
+      this.#expectForward(from, request, request);
     }
+  }
+
+  /** A relay with a table may forget a request in a crash, once it is answered, or once the origin's period is over. */
+  #expectForward(from: NodeId, probe: Pick<Ack, "seq" | "origin">, request: RelayRequest | undefined): void {
+    const { periodMs, ackTimeoutMs } = this.config;
+    const isRequired =
+      request?.isRelayed === true &&
+      !request.isAnswered &&
+      this.node.nowMs < request.atMs + periodMs - ackTimeoutMs;
+    if (request) request.isAnswered = true;
+    this.#expectAck(probe.origin, probe, `an Ack from ${from}`, isRequired);
   }
 
   #expectAck(
@@ -226,13 +241,10 @@ export class MemberModel
   }
 
   #expectRelay(origin: NodeId, seq: number, target: NodeId): void {
-    const request = { origin, seq, target, atMs: this.node.nowMs, isRelayed: false };
-    const earlier = this.#requests.filter(
-      (other) => other.origin === origin && other.seq === seq && other.target === target,
-    );
+    const request = { origin, seq, target, atMs: this.node.nowMs, isRelayed: false, isAnswered: false };
+    // A relay with a table may ignore a duplicate of a request.
+    const isDuplicate = this.#requests.some((other) => other.origin === origin && other.seq === seq);
     this.#requests.push(request);
-    // A relay with a table may ignore a duplicate of a request that it is still working on.
-    const isDuplicate = earlier.some((other) => [...this.#renamedRequests.values()].includes(other));
     this.node.expectWithin(
       0,
       () => request.isRelayed || isDuplicate || this.probeRules.isSuspended,
