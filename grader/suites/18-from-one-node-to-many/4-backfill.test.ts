@@ -4,7 +4,7 @@ import type { MessageCitation } from "#lib/sim";
 import { pluralize } from "#lib/text";
 import type { Row } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { checkGateway } from "./directed/gateway.ts";
+import { checkFirstBackfill, checkGateway } from "./directed/gateway.ts";
 import { config, GatewayHarness, type SentRequest } from "./directed/gateway-harness.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios/index.ts";
@@ -85,12 +85,14 @@ describe("Step 1: Copying the rows", () => {
   });
 
   test("each backfill is acknowledged once the new store has every row, while clients carry on", () =>
-    checkGateway(work, { backfill: true }, 20));
+    checkFirstBackfill(work));
 });
 
 describe("Step 2: Repeating a backfill", () => {
-  test("backfills survive lost messages, stale steps and crashes", () =>
-    checkGateway(work, { backfill: true, faults: true, crashes: true }, 20));
+  test("backfills survive lost messages, stale steps and crashes", () => {
+    checkGateway(work, { backfill: true }, 20);
+    checkGateway(work, { backfill: true, faults: true, crashes: true }, 20);
+  });
 
   test("a backfill works in every phase", () =>
     checkGateway(work, { backfill: true, phases: true, faults: true }, 10));

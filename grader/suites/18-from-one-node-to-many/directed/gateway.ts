@@ -158,9 +158,9 @@ function startHeldBackfill(g1: GatewayModel, value: string, offset: number): voi
   g1.startStep("backfill");
 }
 
-/** Loses one call of a backfill for a long time, or until a second backfill has started, which is then held up too. */
-function listHeldBackfills(): GatewayRun[] {
-  const outages = pageEdges.map(
+/** Loses one call of a backfill for a long time. */
+function listBackfillOutages(): GatewayRun[] {
+  return pageEdges.map(
     (offset): GatewayRun => ({
       description: `call ${offset + 1} of a backfill is lost for ${outageTimeouts} timeouts, while the operator retransmits the step`,
       run(g1, node) {
@@ -170,6 +170,10 @@ function listHeldBackfills(): GatewayRun[] {
       },
     }),
   );
+}
+
+/** Loses one call of a backfill until a second backfill has started, which is then held up too. */
+function listOverlappingBackfills(): GatewayRun[] {
   const overlaps = pageEdges.map(
     (offset): GatewayRun => ({
       description:
@@ -199,7 +203,7 @@ function listHeldBackfills(): GatewayRun[] {
       g1.finishStep();
     },
   };
-  return [...outages, ...overlaps, lateReply];
+  return [...overlaps, lateReply];
 }
 
 /** Holds a Get up at one of its calls while another of the same key arrives, with no change of phase. */
@@ -247,6 +251,14 @@ export function checkSettledPhases(work: Exercise, type: "Get" | "Put"): void {
   );
 }
 
+/** Tests a gateway's first backfill, while one of its calls or a client's request is held up. */
+export function checkFirstBackfill(work: Exercise): void {
+  checkNodeRuns<GatewayMessage, GatewayModel>(
+    (random, node) => new GatewayModel(work, random, node, {}),
+    [...listHeldRequests({ path: [], next: "backfill" }), ...listBackfillOutages()],
+  );
+}
+
 /** Tests a gateway with the directed runs that suit its features, and then with generated sequences of events. */
 export function checkGateway(work: Exercise, features: GatewayFeatures, runs: number): void {
   const { crashes = false, gradesMinorRules = false } = features;
@@ -255,7 +267,8 @@ export function checkGateway(work: Exercise, features: GatewayFeatures, runs: nu
     ...listStaleSteps(each, crashes),
     ...(crashes ? [] : listHeldRequests(each)),
   ]);
-  if (features.backfill && !features.cutover && !gradesMinorRules) directedRuns.push(...listHeldBackfills());
+  if (features.backfill && !features.cutover && !gradesMinorRules)
+    directedRuns.push(...listBackfillOutages(), ...listOverlappingBackfills());
   checkNodeRuns<GatewayMessage, GatewayModel>(
     (random, node) => new GatewayModel(work, random, node, { ...features, backfill: false }),
     directedRuns,
