@@ -99,6 +99,8 @@ export class Driver extends TaskScheduler {
   /** The index of the event at which each node last restarted. */
   readonly #restartIndexes = new Map<NodeId, number>();
   #requestCount = 0;
+  /** Lower timestamps are left to the scripts that spell out their commands. */
+  #nextTs = 10;
   #completedCount = 0;
 
   constructor(context: ScenarioContext, config: DatabaseConfig) {
@@ -207,6 +209,12 @@ export class Driver extends TaskScheduler {
 
   createRequestId(): string {
     return `${this.idPrefixes[this.#requestCount % this.idPrefixes.length]}${++this.#requestCount}`;
+  }
+
+  /** Reserves `count` timestamps for clients that call a shard directly, and returns the first. */
+  issueTimestamp(count = 1): number {
+    this.#nextTs += count;
+    return this.#nextTs - count;
   }
 
   /** Sends a request once, without waiting for a reply. */

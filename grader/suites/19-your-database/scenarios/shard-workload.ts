@@ -29,6 +29,12 @@ export type KeyStep =
   | "repeat"
   | "conflict";
 
+/** A transaction that writes the keys of several clients. */
+export interface SharedTransaction {
+  readonly startTs: number;
+  readonly commitTs: number;
+}
+
 /** The fields of a reply on which all correct shards agree. */
 export type ReplySummary =
   | Exclude<Reply, { type: "Locked" | "WriteConflict" }>
@@ -52,8 +58,8 @@ export class KeyClient {
   #lock: (Acknowledged & { readonly command: Prewrite }) | undefined;
   /** The transaction that has begun, and will take the next write lock. */
   #waiting: Prewrite | undefined;
-  /** All keys count from the same number, as a transaction has the same timestamp at all of its keys. */
-  #lastTs = 4;
+  /** The timestamp of the latest Prewrite that was too old to succeed. */
+  #tooOldTs = 0;
   /** For each call that has been answered, the check of any further reply. */
   readonly #lateChecks = new Map<string, (received: Received<CallResult>) => Task>();
 
@@ -73,16 +79,16 @@ export class KeyClient {
 
   /** Takes one step of a script, without reading the result back. */
   *perform(connection: Connection, step: KeyStep): Task {
-    if (step === "begin") this.#waiting = this.#createPrewrite(++this.#lastTs);
+    if (step === "begin") this.#waiting = this.#createPrewrite(this.#driver.issueTimestamp());
     else if (step === "contend") this.#waiting = yield* this.#contend(connection);
     else if (step === "lock") {
-      yield* this.#acquire(connection, this.#waiting ?? this.#createPrewrite(++this.#lastTs));
+      yield* this.#acquire(connection, this.#waiting ?? this.#createPrewrite(this.#driver.issueTimestamp()));
       this.#waiting = undefined;
     } else if (step === "read lock")
-      yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs, true));
+      yield* this.#acquire(connection, this.#createPrewrite(this.#driver.issueTimestamp(), true));
     else if (step === "commit") yield* this.#commit(connection);
     else if (step === "roll back") yield* this.#rollBack(connection, this.#lock!.command.startTs);
-    else if (step === "roll back early") yield* this.#rollBack(connection, ++this.#lastTs);
+    else if (step === "roll back early") yield* this.#rollBack(connection, this.#driver.issueTimestamp());
     else if (step === "repeat") yield* this.#repeatLastTransaction(connection);
     else {
       const { commitTs, cause } = this.#versions.at(-1)!;
@@ -90,9 +96,15 @@ export class KeyClient {
     }
   }
 
+  /** Locks and commits the key for a transaction that writes other keys too. */
+  *join(connection: Connection, { startTs, commitTs }: SharedTransaction): Task {
+    yield* this.#acquire(connection, this.#createPrewrite(startTs));
+    yield* this.#commit(connection, commitTs);
+  }
+
   /** Commits a new version, and reads after each step. */
   *write(connection: Connection): Task {
-    yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs));
+    yield* this.#acquire(connection, this.#createPrewrite(this.#driver.issueTimestamp()));
     yield* this.read(connection);
     yield* this.#commit(connection);
     yield* this.read(connection);
@@ -100,8 +112,8 @@ export class KeyClient {
 
   /** Sends the same Get before, during and after an older transaction, since a timestamp doesn't fix the reply. */
   *reread(connection: Connection): Task {
-    const prewrite = this.#createPrewrite(++this.#lastTs);
-    const readTs = ++this.#lastTs;
+    const prewrite = this.#createPrewrite(this.#driver.issueTimestamp());
+    const readTs = this.#driver.issueTimestamp();
     yield* this.read(connection, readTs);
     yield* this.#acquire(connection, prewrite);
     yield* this.read(connection, readTs);
@@ -114,10 +126,10 @@ export class KeyClient {
     const roll = connection.random.next();
     const holderTs = this.#lock?.command.startTs;
     if (holderTs === undefined) {
-      const prewrite = this.#createPrewrite(++this.#lastTs, roll < 0.2);
+      const prewrite = this.#createPrewrite(this.#driver.issueTimestamp(), roll < 0.2);
       // A younger transaction that only reads may come and go first, so locks aren't taken in timestamp order.
       if (roll > 0.8) {
-        yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs, true));
+        yield* this.#acquire(connection, this.#createPrewrite(this.#driver.issueTimestamp(), true));
         yield* this.#commit(connection);
       }
       yield* this.#acquire(connection, prewrite);
@@ -136,7 +148,7 @@ export class KeyClient {
     } else yield* this.read(connection);
   }
 
-  *read(connection: Connection, startTs = ++this.#lastTs): Task {
+  *read(connection: Connection, startTs = this.#driver.issueTimestamp()): Task {
     const get = { type: "Get", startTs, key: this.#key } as const;
     const latest = this.#versions.at(-1);
     const value = { type: "Value", row: latest?.row ?? null } as const;
@@ -197,19 +209,19 @@ export class KeyClient {
   *#rollBackRival(connection: Connection): Task {
     yield* this.#rollBack(
       connection,
-      this.#lock ? (yield* this.#contend(connection)).startTs : ++this.#lastTs,
+      this.#lock ? (yield* this.#contend(connection)).startTs : this.#driver.issueTimestamp(),
     );
   }
 
   /** Sends a read, a duplicate and a Prewrite that fails, none of which needs any space. */
   *changeNothing(connection: Connection): Task {
     if (this.#versions.length === 0) {
-      this.#lastTs += 1_000;
-      yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs));
+      this.#tooOldTs = this.#driver.issueTimestamp(1_000);
+      yield* this.#acquire(connection, this.#createPrewrite(this.#driver.issueTimestamp()));
       yield* this.#commit(connection);
     }
     const { cause } = this.#versions[0]!;
-    const tooOld = this.#createPrewrite(++this.#lastTs - 1_000);
+    const tooOld = this.#createPrewrite(++this.#tooOldTs);
     yield* this.#driver.spawn(
       this.read(connection),
       this.#repeat(connection, cause.command, cause),
@@ -220,7 +232,7 @@ export class KeyClient {
   /** Runs into a lock that is never released, with a new transaction each time. */
   *hitLock(connection: Connection): Task {
     if (this.#lock) yield* this.#contend(connection);
-    else yield* this.#acquire(connection, this.#createPrewrite(++this.#lastTs));
+    else yield* this.#acquire(connection, this.#createPrewrite(this.#driver.issueTimestamp()));
   }
 
   #createPrewrite(startTs: number, isReadLock = false): Prewrite {
@@ -243,7 +255,7 @@ export class KeyClient {
 
   /** Runs into the current lock. Before releasing that, abort the Prewrite that this returns, or expect it to succeed. */
   *#contend(connection: Connection): Task<Prewrite> {
-    const rival = this.#createPrewrite(++this.#lastTs);
+    const rival = this.#createPrewrite(this.#driver.issueTimestamp());
     const { type, key, ...expected } = this.#lock!.command;
     const { received } = yield* this.#call(
       connection,
@@ -260,9 +272,8 @@ export class KeyClient {
     return yield* this.#driver.fail(anomalies.wrongReply.of(key), text, this.#lock!.received);
   }
 
-  *#commit(connection: Connection): Task {
+  *#commit(connection: Connection, commitTs = this.#driver.issueTimestamp()): Task {
     const { startTs, row, key } = this.#lock!.command;
-    const commitTs = ++this.#lastTs;
     const cause = yield* this.#call(
       connection,
       { type: "Commit", key, startTs, commitTs },

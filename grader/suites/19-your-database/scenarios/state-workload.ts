@@ -3,7 +3,7 @@ import { app } from "#lib/sim";
 import type { MoveReplica, SplitRange } from "#protocol/19-your-database";
 import type { Driver } from "./driver.ts";
 import type { Connection, Workload } from "./load.ts";
-import { KeyClient, type KeyStep } from "./shard-workload.ts";
+import { KeyClient, type KeyStep, type SharedTransaction } from "./shard-workload.ts";
 import type { Task } from "./tasks.ts";
 
 /** The script that leads to each kind of state. A key is named after its kind, which failure messages therefore show. */
@@ -48,13 +48,21 @@ export function createStateWorkload(
   const probed = keys.filter(({ kind }) => kind !== releasedKind);
   let unreleased: KeyClient | undefined;
 
-  function* prepare(connection: Connection, { client, steps }: (typeof keys)[number]): Task {
+  function* prepare(
+    connection: Connection,
+    { client, steps }: (typeof keys)[number],
+    shared: SharedTransaction,
+  ): Task {
+    // The scripts that open with a write share its transaction, so a timestamp alone doesn't identify a change.
+    const joins = !client.isLocked && steps[0] === "lock" && steps[1] === "commit";
+    if (joins) yield* client.join(connection, shared);
     if (client.isLocked) yield* client.perform(connection, "commit");
-    for (const step of steps.slice(0, -1)) yield* client.perform(connection, step);
+    for (const step of steps.slice(joins ? 2 : 0, -1)) yield* client.perform(connection, step);
   }
 
   function* runScripts(connection: Connection): Task {
-    yield* driver.spawn(...keys.map((key) => prepare(connection, key)));
+    const shared = { startTs: driver.issueTimestamp(), commitTs: driver.issueTimestamp() };
+    yield* driver.spawn(...keys.map((key) => prepare(connection, key, shared)));
     yield* driver.spawn(...keys.map(({ client, steps }) => client.perform(connection, steps.at(-1)!)));
     unreleased = keys.find(({ kind }) => kind === releasedKind)?.client;
   }

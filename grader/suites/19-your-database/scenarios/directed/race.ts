@@ -22,14 +22,15 @@ type CreateCommand = (key: string) => Command;
 const prewrite =
   (startTs: number): CreateCommand =>
   (key) => ({ type: "Prewrite", key, startTs, priorityTs: startTs, primary: key, row: { by: startTs } });
-const commit: CreateCommand = (key) => ({ type: "Commit", key, startTs: 5, commitTs: 7 });
-const rollback: CreateCommand = (key) => ({ type: "Rollback", key, startTs: 5 });
-const get: CreateCommand = (key) => ({ type: "Get", key, startTs: 9 });
+const rollback =
+  (startTs: number): CreateCommand =>
+  (key) => ({ type: "Rollback", key, startTs });
+const get = (key: string, startTs = 9): Command => ({ type: "Get", key, startTs });
 
 const prewritten = { type: "Prewritten" } as const;
-const committed = { type: "Committed", commitTs: 7 } as const;
 const aborted = { type: "Aborted" } as const;
 const lockedBy = (by: number): ReplySummary => ({ type: "Locked", by });
+const committedAt = (commitTs: number): ReplySummary => ({ type: "Committed", commitTs });
 const noRow = { type: "Value", row: null } as const;
 
 /** Two commands for one key. Each outcome lists their replies, and then that of a later Get. */
@@ -39,18 +40,30 @@ interface Race {
   readonly outcomes: readonly (readonly ReplySummary[])[];
 }
 
-// biome-ignore format: This is a table.
-const races: readonly Race[] = [
-  {
-    commands: [prewrite(5), prewrite(6)],
-    outcomes: [[prewritten, lockedBy(5), lockedBy(5)], [lockedBy(6), prewritten, lockedBy(6)]],
-  },
-  {
-    setUp: prewrite(5),
-    commands: [commit, rollback],
-    outcomes: [[committed, committed, { type: "Value", row: { by: 5 } }], [aborted, aborted, noRow]],
-  },
-  { commands: [prewrite(5), rollback], outcomes: [[prewritten, aborted, noRow], [aborted, aborted, noRow]] },
+/** Each race gets two new timestamps, because a transaction can't commit in one race and abort in another. */
+const races: readonly ((firstTs: number, secondTs: number) => Race)[] = [
+  (firstTs, secondTs) => ({
+    commands: [prewrite(firstTs), prewrite(secondTs)],
+    outcomes: [
+      [prewritten, lockedBy(firstTs), lockedBy(firstTs)],
+      [lockedBy(secondTs), prewritten, lockedBy(secondTs)],
+    ],
+  }),
+  (startTs, commitTs) => ({
+    setUp: prewrite(startTs),
+    commands: [(key) => ({ type: "Commit", key, startTs, commitTs }), rollback(startTs)],
+    outcomes: [
+      [committedAt(commitTs), committedAt(commitTs), { type: "Value", row: { by: startTs } }],
+      [aborted, aborted, noRow],
+    ],
+  }),
+  (startTs) => ({
+    commands: [prewrite(startTs), rollback(startTs)],
+    outcomes: [
+      [prewritten, aborted, noRow],
+      [aborted, aborted, noRow],
+    ],
+  }),
 ];
 
 function* call(load: Load, command: Command, node?: NodeId): Task<Received<CallResult>> {
@@ -78,7 +91,7 @@ function* runRace(
   }
   if (race.setUp) yield* call(load, race.setUp(key));
   yield* driver.spawn(...order.map(send));
-  replies.push(yield* call(load, get(key)));
+  replies.push(yield* call(load, get(key, driver.issueTimestamp())));
   const outcome = replies.map(({ reply }) => summarize(reply.reply));
   if (race.outcomes.some((allowed) => jsonEquals(allowed, outcome))) return;
   yield* driver.fail(
@@ -101,12 +114,13 @@ export function* raceCommands(load: Load): Task {
   ];
   let keyCount = 0;
   for (const nodes of placements)
-    for (const [i, race] of races.entries())
+    for (const [i, createRace] of races.entries())
       for (const order of [
         [0, 1],
         [1, 0],
       ]) {
         const key = `accounts/R${++keyCount}`;
+        const race = createRace(driver.issueTimestamp(), driver.issueTimestamp());
         if (driver.context.shouldIssue(`race ${i}`, keyCount)) yield* runRace(load, race, key, nodes, order);
       }
 }
