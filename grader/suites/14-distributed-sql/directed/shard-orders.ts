@@ -18,7 +18,7 @@ interface Contest {
   toTimestamp(position: number): Timestamp;
 }
 
-/** Between them, the timelines have a `startTs` of 0, fractions, a carry, and more than 32 bits. */
+/** Between them, the timelines have a `startTs` of 0, a `commitTs` of 0, fractions, a carry, and more than 32 bits. */
 const writeContests: readonly Contest[] = [
   { writes: [true, true], priority: 4, hasRow: false, toTimestamp: (i) => Math.max(0, i - 2) },
   { writes: [true, true], priority: 1, hasRow: true, commitsEarly: true, toTimestamp: (i) => 17e11 + i / 8 },
@@ -47,7 +47,9 @@ export function listCommandOrders({ locks, lateCommands = false }: OrderFeatures
     .map(({ contest, order }) => ({
       description: `the key gets ${order.map(describeStep).join(", then ")}`,
       run(script) {
-        if (contest.hasRow) script.write(contest.toTimestamp(0), contest.toTimestamp(0.5));
+        const firstTs = contest.toTimestamp(0);
+        // Only an initial row, which is loaded at 0, commits at its own start.
+        if (contest.hasRow) script.write(firstTs, firstTs === 0 ? 0 : contest.toTimestamp(0.5));
         for (const command of order) script.send(command);
         probeState(script, contest, lateCommands);
       },
