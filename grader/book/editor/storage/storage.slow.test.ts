@@ -218,6 +218,7 @@ describeBook("the editor never loses work", () => {
     await seeder.evaluate(`Object.assign(localStorage, ${JSON.stringify(entries)}) && 0`);
     const page = await openEditor();
     await page.getByText("changes the stub of server.ts").click();
+    await page.locator("#progress-notice").getByRole("button", { name: "Dismiss" }).click();
     await page.getByText("- // An instruction that was removed.").waitFor();
     await page.getByRole("button", { name: "Apply the changes" }).click();
     const readSaved = () => page.evaluate(`JSON.parse(localStorage["work/${slug}/server.ts"])`);
