@@ -41,6 +41,8 @@ export class VoterRules {
   readonly #state: ServerState;
   /** For each term, the votes that may have been persisted just before a crash, and never sent. */
   readonly #unsentVotes = new Map<number, NodeId[]>();
+  /** Those of the unsent votes that the election restriction allowed at the time, by term and candidate. */
+  readonly #repeatableVotes = new Set<string>();
   /** The requests that arrived while the server certainly had a live leader. */
   readonly #whileLed = new WeakSet<VoteRequest>();
 
@@ -140,7 +142,8 @@ export class VoterRules {
       ? [state.votes.get(term)]
       : (this.#unsentVotes.get(term) ?? []);
     // Repeating a vote is harmless, even if the server's log has grown since it was cast.
-    if (voteGranted && earlierVotes.includes(from)) return undefined;
+    const isRepeat = state.votes.get(term) === from || this.#repeatableVotes.has(`${term} ${from}`);
+    if (voteGranted && isRepeat) return undefined;
     if (voteGranted)
       return this.#findGrantProblem(request, summary, anomalies.outdatedCandidate.of(self, from));
     const possibleVotes = [
@@ -222,8 +225,13 @@ export class VoterRules {
     const state = this.#state;
     const allow = (term: number, id: NodeId) =>
       this.#unsentVotes.set(term, [...(this.#unsentVotes.get(term) ?? []), id]);
-    for (const { from, message, isAnswered } of state.listRecent("RequestVote"))
-      if (!isAnswered) allow(message.term, from);
+    for (const request of state.listRecent("RequestVote")) {
+      const { from, message, isAnswered } = request;
+      if (isAnswered) continue;
+      allow(message.term, from);
+      if (!this.#findGrantProblem(request, "", anomalies.outdatedCandidate))
+        this.#repeatableVotes.add(`${message.term} ${from}`);
+    }
     for (let term = state.minTerm + 1; term <= state.maxTerm + 1; term++) allow(term, self);
   }
 }
