@@ -201,22 +201,25 @@ export class MemberModel
       const request = this.#requests.find(
         ({ origin, seq }) => origin === message.origin && seq === message.seq,
       );
-      this.#expectForward(from, message, request);
+      this.#expectForward(from, message, request, this.config.periodMs);
     } else {
       const request = this.#renamedRequests.get(message.seq);
       this.#renamedRequests.delete(message.seq);
       if (!request) return this.probeRules.onAck(message.seq);
-      this.#expectForward(from, request, request);
+      // By then, the origin's period is over.
+      this.#expectForward(from, request, request, this.config.periodMs - this.config.ackTimeoutMs);
     }
   }
 
-  /** A relay with a table may forget a request in a crash, once it is answered, or once the origin's period is over. */
-  #expectForward(from: NodeId, probe: Pick<Ack, "seq" | "origin">, request: RelayRequest | undefined): void {
-    const { periodMs, ackTimeoutMs } = this.config;
+  /** A relay with a table may forget a request in a crash, once it is answered, or after `keepMs`. */
+  #expectForward(
+    from: NodeId,
+    probe: Pick<Ack, "seq" | "origin">,
+    request: RelayRequest | undefined,
+    keepMs: number,
+  ): void {
     const isRequired =
-      request?.isRelayed === true &&
-      !request.isAnswered &&
-      this.node.nowMs < request.atMs + periodMs - ackTimeoutMs;
+      request?.isRelayed === true && !request.isAnswered && this.node.nowMs < request.atMs + keepMs;
     if (request) request.isAnswered = true;
     this.#expectAck(probe.origin, probe, `an Ack from ${from}`, isRequired);
   }
