@@ -1,6 +1,7 @@
 /* The stages of `npm run check`. Each runs the tests of the Vitest tiers, or calls the same functions as those do. */
 import { join } from "node:path";
 import { checkSolution } from "#authoring/check-solution.ts";
+import { checkStubResults } from "#authoring/check-stubs.ts";
 import { deriveChapterText, deriveIndexes } from "#authoring/derived-files.ts";
 import { buildHandout } from "#classroom/handout/build.ts";
 import { findTscCommand } from "#engine/compiler/type-check.ts";
@@ -107,7 +108,9 @@ async function checkBothEnds(check: ChapterCheck, grader: Grader): Promise<void>
   });
   check.fail(...problems);
   check.sync(outdated);
-  await check.runTests("test", ["stubs-and-solutions"], "the stubs of");
+  const stubs = await checkStubResults(grader, slug);
+  check.fail(...stubs.problems);
+  check.sync(stubs.outdated);
 }
 
 /** Builds handouts in memory. Open suites have the most files to scan, and withheld ones have the most secrets. */

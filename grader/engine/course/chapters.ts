@@ -8,7 +8,13 @@ import { failureHintsFile, parseFailureHints } from "./hints.ts";
 import { listLayerSlugs, toExercisePath, toLayerFiles } from "./layers.ts";
 import type { ChapterCore, PathDefinition, PathPart } from "./learning-path.ts";
 import { chapterPath, exercisePath, folders, getSubstituteFolder, projectRoot, suitePath } from "./paths.ts";
-import { listStepHeadings, type PartRubric, type Rubric, type RubricDefinition } from "./rubric.ts";
+import {
+  listStepHeadings,
+  type PartRubric,
+  type Rubric,
+  type RubricDefinition,
+  reachedTodosFile,
+} from "./rubric.ts";
 import { commonRules } from "./rules.ts";
 import { sealedExtension, unseal } from "./sealed-suites.ts";
 import { countLessonSteps, parseStepHints } from "./step-hints.ts";
@@ -187,12 +193,22 @@ async function completeRubric(root: string, definition: RubricDefinition): Promi
   const stepHints = parseStepHints(markdown, hintsPath, stepCounts, anomalies);
   return {
     ...definition,
+    ...readReachedTodos(root, definition.chapter),
     parts: parts.map((part) => ({
       ...part,
       failureHints: failureHints.get(part.part) ?? [],
       stepHints: stepHints.get(part.part) ?? {},
     })),
   };
+}
+
+function readReachedTodos(root: string, slug: string): Pick<Rubric, "reachedTodos"> {
+  try {
+    return { reachedTodos: JSON.parse(readFileSync(suitePath(root, slug, reachedTodosFile), "utf8")) };
+  } catch {
+    // The record only saves time. If it is missing or damaged, `npm run check` must still be able to write it.
+    return {};
+  }
 }
 
 /** Returns the part with the given ID, or throws a `UsageError` that lists the valid IDs. */

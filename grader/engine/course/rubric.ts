@@ -112,6 +112,8 @@ export interface Rubric {
   readonly invitation?: string;
   /** The name of one of its puzzles, which the cover then shows instead of the first chapter's first figure. */
   readonly coverPuzzle?: string;
+  /** The content of the chapter's reached-todos.json, if it has one. It is here so that handouts seal it with the tests' titles. */
+  readonly reachedTodos?: ReachedTodos;
   /** Marks the chapter that builds the whole database, whose page has the SQL console. */
   readonly hasConsole?: true;
   /** The numbers of the chapters that a syllabus must put before it, such as "10". */
@@ -240,4 +242,15 @@ export function splitPoints({
   return isMinor.map((minor) =>
     minor ? minorTotal / minorCount : (total - minorTotal) / (tests.length - minorCount),
   );
+}
+
+/** The generated file in a chapter's suite folder that holds its {@link ReachedTodos}. */
+export const reachedTodosFile = "reached-todos.json";
+
+/** For each part, the `todo` at which most tests stop when they run on the stubs, and that of each other test by its title. */
+export interface ReachedTodos {
+  readonly [part: string]: {
+    readonly usual: string;
+    readonly exceptions?: { readonly [test: string]: string };
+  };
 }
