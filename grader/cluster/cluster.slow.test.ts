@@ -2,10 +2,14 @@ import { readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, inject, test, vi } from "vitest";
+import { projectRoot } from "#engine/course/paths.ts";
 import { fullMigration } from "#suites/18-from-one-node-to-many/store/operator.ts";
 import { isAlive } from "#support/is-alive.ts";
 import { killProcess } from "#support/subprocess.ts";
 import { detectEtcdVersion } from "./compare/etcd.ts";
+import { electionMs, runTrials } from "./compare/run-trials.ts";
+import { loadStoreChapters } from "./load-chapters.ts";
+import { loadStore } from "./stores/registry.ts";
 import { connect, runSql } from "./test-cluster.ts";
 import { ClusterProcess, clientsAreServed, listChildren } from "./test-process.ts";
 
@@ -179,9 +183,10 @@ test("a migration survives a gateway crash, after which the old store can be shu
 test.skipIf(detectEtcdVersion() === undefined)(
   "runs the same workload and failures against etcd",
   async () => {
-    const terminal = new ClusterProcess("13", "--compare", "etcd");
-    expect(await terminal.exitCode(), terminal.output).toBe(0);
-    expect(terminal.output).toMatch(/history +linearizable +linearizable/);
+    const store = await loadStore("13-replicated-kv");
+    const chapters = await loadStoreChapters(projectRoot, store, "solutions");
+    const trials = await runTrials({ slug: store.slug, count: 5, electionMs, ...chapters }, true);
+    expect(trials?.map(({ verdicts }) => verdicts[2].ok)).toEqual([true, true]);
   },
 );
 

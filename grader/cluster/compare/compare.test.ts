@@ -6,14 +6,6 @@ import type { Json } from "#lib/sim";
 import { listen } from "../api/listener.ts";
 import { clusterCodec, HttpConnection } from "../workload/http-client.ts";
 import { checkLinearizable } from "./failover-trial.ts";
-import { createTrial, lostWrite } from "./sample-trial.ts";
-import { formatComparison } from "./table.ts";
-
-test("formats two trials as aligned columns", () => {
-  const lines = formatComparison([createTrial("chapter 12", { ok: true }), createTrial("etcd 3", lostWrite)]);
-  expect(new Set(lines.map((connection) => connection.length)).size).toBe(1);
-  expect(lines.at(-1)).toMatch(/linearizable +not linearizable$/);
-});
 
 test("the HTTP client follows a redirect to the leader and sends later requests there", async () => {
   const values = new Map<string, Json>();

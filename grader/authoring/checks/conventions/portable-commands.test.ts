@@ -29,7 +29,7 @@ test.each([
   ["npm run cluster 12 < script.txt", "can't redirect"],
   ["npm run grade 05 --watch", "don't follow --"],
   ["npm run grade 05 -- --watch --seed 3", "--name=value"],
-  ["-- --compare etcd", "--name=value"],
+  ["-- --database fast", "--name=value"],
   ["npm run class handout -- --chapters=01,05", "commas"],
   ["npm run grade -- --json=a.json", "same name"],
 ])("%s is reported", (command, advice) => {

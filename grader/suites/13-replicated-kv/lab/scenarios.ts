@@ -1,8 +1,9 @@
 import type { FailoverTrial } from "#cluster/compare/failover-trial.ts";
-import { formatSeconds } from "#cluster/compare/table.ts";
 import type { ScenarioResult } from "#labs/result.ts";
 import type { Verdict } from "#lib/check";
 import { pluralize } from "#lib/text";
+
+const formatSeconds = (ms: number) => `${(ms / 1_000).toFixed(2)} s`;
 
 /** The three phases of a failover trial, each with the messages that report its measurements. */
 const scenarios: readonly {
