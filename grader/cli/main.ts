@@ -1,10 +1,10 @@
 import { commands, getScriptName } from "#engine/course/commands.mjs";
 import { chaptersRoot } from "#engine/course/paths.ts";
+import { assertCurrentNumbering } from "#engine/progress/progress-file.ts";
 import { describeFullDisk } from "#support/full-disk.mjs";
 import { UsageError } from "#support/usage-error.ts";
 import { wrapOutput } from "#support/wrap.ts";
 import { formatClassHelp, formatCommandList, HelpRequested, isCommandAvailable } from "./help.ts";
-import { renumberWorkbook } from "./renumber-workbook.ts";
 
 /** The exports of a file in `commands/`. */
 export interface CommandModule {
@@ -27,9 +27,8 @@ export async function main(
     if (name === "class" && isCommandAvailable("class grade")) throw explainSubcommands(args);
     assertAvailable(name);
     returnToUserFolder(name);
-    // An update must work in a broken workbook, and its dry run must change nothing.
-    if (commands[name]?.audience === "learner" && name !== "update" && !process.env.WORKBOOK_STATELESS)
-      for (const line of wrapOutput(await renumberWorkbook(chaptersRoot))) console.error(line);
+    // An update must work in a broken workbook.
+    if (commands[name]?.audience === "learner" && name !== "update") assertCurrentNumbering(chaptersRoot);
     return await (await load(name)).command(args);
   } catch (error) {
     if (error instanceof HelpRequested) {

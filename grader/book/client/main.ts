@@ -10,12 +10,10 @@ import { onProgress, openProgress, updateProgress } from "./progress-store.ts";
 import { showPuzzleProgress } from "./puzzle-progress.ts";
 import { showQuizProgress, startQuiz } from "./quiz.ts";
 import { showReadingProgress, trackReading } from "./reading-progress.ts";
-import { renumberStorage } from "./renumber-storage.ts";
 import { readShortcutKey } from "./shortcut-key.ts";
 import { enableSteps } from "./steps.ts";
 import { writeStored } from "./storage.ts";
 
-renumberStorage();
 openProgress(allParts);
 for (const show of [showProgress, showPuzzleProgress, showQuizProgress, showReadingProgress]) {
   show();

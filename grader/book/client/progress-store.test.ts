@@ -103,10 +103,17 @@ test("an entry that didn't fit is stored later, unless another tab has replaced 
 test.each(["points/page", "quiz-progress", `puzzle/${id}`, "predictions/01-first-node", "hints/01.1"])(
   "a damaged %s of release 2.0 is reported",
   async (key) => {
-    stubStorage({ [key]: "{" });
+    stubStorage({ [key]: "{", "part-numbering-2": "[]" });
     expect((await openPage()).readProgress().general.notice).toContain("was damaged");
   },
 );
+
+test("scores from release 1.3 stay where they are, and aren't credited to today's parts", async () => {
+  const { entries } = stubStorage({ "points/page": '{"01.1":9}', "hints/01.1": '["A hint"]' });
+  const { results, hints, general } = (await openPage()).readProgress();
+  expect([results, hints, entries["points/page"]]).toEqual([{}, {}, '{"01.1":9}']);
+  expect(general.notice).toContain("from release 1.3");
+});
 
 test("the learner is told where a second repair from release 2.0 is", async () => {
   stubStorage({ [`puzzle-code/${id}`]: "// second" });
@@ -119,6 +126,7 @@ test("the learner is told where a second repair from release 2.0 is", async () =
 test("a conversion that ran out of room is finished later, and undoes nothing", async () => {
   const skip = { part: "08.1", step: 1, replaced: { "lamport.ts": 7 } };
   const storage = stubStorage({
+    "part-numbering-2": "[]",
     "points/path": '{"choice":"whole","latest":"01.2"}',
     "points/skips": JSON.stringify([skip]),
     [`puzzle-code/${id}`]: "// old",

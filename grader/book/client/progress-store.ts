@@ -4,6 +4,7 @@
  * writes only the entries that it has changed.
  */
 import type { CodeChange } from "#engine/compiler/part-code.ts";
+import { numberingMarker } from "#engine/course/releases/part-numbering.ts";
 import { applyEvents, type LearnerEvent } from "#engine/progress/events.ts";
 import { convertOldStorage } from "#engine/progress/old-formats.ts";
 import type { CheckedScore } from "#engine/progress/part-state.ts";
@@ -103,10 +104,18 @@ export function openProgress(parts: Parameters<typeof convertOldStorage>[1]): vo
 async function addOldProgress(parts: Parameters<typeof convertOldStorage>[1]): Promise<void> {
   // Under `npm start`, the other keys only mirrored the files of whichever clone last used this port.
   const keys = listStoredKeys("").filter((key) => !isLocalServer || /^(puzzle|predictions|hints)/.test(key));
-  const old = convertOldStorage(Object.fromEntries(keys.map((key) => [key, readStored(key)])), parts);
+  // Release 1.3 had the same keys, but other part numbers. A reader can't choose a host's release, so those entries are left alone.
+  const outdated = readStored(numberingMarker) ? [] : keys.filter((key) => /^(points|hints)\//.test(key));
+  const entries = keys.filter((key) => !outdated.includes(key)).map((key) => [key, readStored(key)]);
+  const old = convertOldStorage(Object.fromEntries(entries), parts);
   const notices = old.isDamaged
     ? [formatDamageNotice("this browser's storage, under the keys of release 2.0")]
     : [];
+  if (outdated.includes("points/page"))
+    notices.push(
+      "Your scores are from release 1.3, and many parts have new numbers. Your code is all there, but you need to grade it again. " +
+        "If a todo in it has another number than its part, correct that first.",
+    );
   // An entry that a hosted book already has comes from an earlier attempt, and may have been changed since.
   if (!isLocalServer)
     for (const name of Object.keys(progress) as (keyof ProgressRecord)[])

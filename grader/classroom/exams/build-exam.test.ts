@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { QuestionTemplate } from "#engine/course/question.ts";
-import { partNumbering } from "#engine/course/releases/renumbering.ts";
+import { partNumbering } from "#engine/course/releases/part-numbering.ts";
 import { draftQuestion } from "#quiz/generate.ts";
 import type { ShortAnswerTemplate } from "#quiz/short-answer.ts";
 import { writeFileAtomic } from "#support/files.ts";

@@ -5,7 +5,7 @@
 
 import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { partNumbering } from "#engine/course/releases/renumbering.ts";
+import { partNumbering } from "#engine/course/releases/part-numbering.ts";
 import { displayPath, writeFileAtomic } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { type Exam, toLetter } from "./build-exam.ts";

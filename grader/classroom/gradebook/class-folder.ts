@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { listChapters } from "#engine/course/chapters.ts";
 import { formatCommand } from "#engine/course/format-command.ts";
-import { partNumbering, successorParts } from "#engine/course/releases/renumbering.ts";
+import { partNumbering, renumberedChapters } from "#engine/course/releases/part-numbering.ts";
 import { joinWords } from "#lib/text";
 import { displayPath } from "#support/files.ts";
 import { lockFolder } from "#support/folder-lock.mjs";
@@ -96,7 +96,8 @@ export function readClassFolder(
     throw new UsageError(`${rosterFile[1]} lists no students. Add a line for each, with a login and a name.`);
   const slugs = listChapters(root);
   const store = new GradebookStore(path);
-  if (isFromOldRelease(store, slugs))
+  const marks = slugs.flatMap((slug) => store.readHistory<{ basis: { partNumbering?: number } }>(slug));
+  if (marks.some(({ basis }) => basis.partNumbering === undefined))
     throw new UsageError(
       `Nothing was changed, because ${displayPath(path) || "this class"} has marks from release 1.3 or earlier, ` +
         "and parts have been renumbered since. Finish its term with the release that graded it.",
@@ -109,7 +110,7 @@ export function readClassFolder(
   );
   const roster = addGroups(listed, platformFacts);
   const written = parsePolicy(...policyFile, roster, slugs);
-  assertCurrentNumbers(written, policyFile[1]);
+  if (marks.length === 0) assertCurrentNumbers(written, policyFile[1]);
   assertSameSplit(store, written, policyFile[1]);
   const extensions = [...(written.extensions ?? []), ...listGrantedExtensions(roster, platformFacts)];
   const secret = parseSecret(...read(classFiles.secret));
@@ -117,11 +118,6 @@ export function readClassFolder(
   const hasScores = listScoreColumns(written).length > 0 && existsSync(join(path, classFiles.scores));
   const scores = hasScores ? parseScores(...read(classFiles.scores), written, roster) : undefined;
   return { path, root, policy: { ...written, extensions }, roster, scores, platformFacts, secret, chapters };
-}
-
-function isFromOldRelease(store: GradebookStore, slugs: readonly string[]): boolean {
-  const entries = slugs.flatMap((slug) => store.readHistory<{ basis: { partNumbering?: number } }>(slug));
-  return entries.some(({ basis }) => basis.partNumbering === undefined);
 }
 
 /** Splitting or joining a collected chapter would hide its marks, and count its undated work as on time for other deadlines. */
@@ -136,22 +132,14 @@ function assertSameSplit(store: GradebookStore, policy: GradingPolicy, path: str
   }
 }
 
-/** Refuses a policy that would have assigned other work in release 1.3, unless it says that it was written since. */
+/** Refuses a policy that may have assigned other work in release 1.3, unless it says that it was written since. */
 function assertCurrentNumbers(policy: GradingPolicy, path: string): void {
   if (policy.partNumbering !== undefined) return;
-  const changes = Object.entries(successorParts).filter(([part]) =>
-    listColumnKeys(policy, part).some((key) => {
-      const { parts, requiredStretch } = policy.chapters[key] ?? {};
-      return !parts || parts.includes(part) || requiredStretch === part;
-    }),
-  );
-  if (changes.length === 0) return;
+  const chapters = renumberedChapters.filter((number) => listColumnKeys(policy, number).length > 0);
+  if (chapters.length === 0) return;
   throw new UsageError(
-    [
-      `${path} may have been written for release 1.3, and these parts have changed since:`,
-      ...changes.map(([part, successors]) => `  ${part} is now ${successors.join(" and ")}`),
-      `Check what it assigns against CHANGELOG.md, and then add "partNumbering": ${partNumbering} at its top level.`,
-    ].join("\n"),
+    `${path} may have been written for release 1.3, and parts of ${joinWords(chapters)} have been renumbered since. ` +
+      `Check what it assigns against "New part numbers" in CHANGELOG.md, and then add "partNumbering": ${partNumbering} at its top level.`,
   );
 }
 

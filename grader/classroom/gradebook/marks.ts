@@ -1,4 +1,4 @@
-import { partNumbering } from "#engine/course/releases/renumbering.ts";
+import { partNumbering } from "#engine/course/releases/part-numbering.ts";
 import type { ChapterReport, PartReport } from "#engine/report/json.ts";
 import { sum } from "#engine/runner/score.ts";
 import { countDaysLate } from "./class-time.ts";

@@ -134,6 +134,7 @@ test("takes only the valid entries of hostile progress, and none of its messages
   expect(listCheckedScores(target).map(getPartState)).toEqual(["passed", "untouched"]);
 
   const oldFormat = {
+    partNumbering: 2,
     scores: [{ part: "__proto__", status: "passed" }],
     browser: { "puzzle/__proto__": "{}" },
   };

@@ -6,6 +6,7 @@
 import { gzipSync, strFromU8, strToU8, unzipSync, zipSync } from "fflate";
 import { foldFileName } from "#support/fold-file-name.ts";
 import { UsageError } from "#support/usage-error.ts";
+import { oldReleaseAdvice } from "./releases/part-numbering.ts";
 
 /** The contents of an archive. */
 export interface WorkArchive {
@@ -87,7 +88,7 @@ export function packWork({ files, progress }: WorkArchive): Uint8Array {
  * Reads an archive that anyone may have made. `skipped` has a sentence for each entry that is left out.
  *
  * @param chapters The slugs of the chapters that this workbook has.
- * @throws `UsageError` if it isn't an archive of work, or is damaged or too large. The message starts with `name`.
+ * @throws `UsageError` if it isn't an archive of work, or is damaged, too large or from release 1.3. The message starts with `name`.
  */
 export function unpackWork(
   name: string,
@@ -118,11 +119,15 @@ export function unpackWork(
     throw new UsageError(
       `${name} has no work in exercises/. Make an archive with npm run pack, or with the book's export.`,
     );
+  let progress: { scores?: unknown; partNumbering?: unknown } | undefined;
   try {
-    return { files, skipped, progress: progressBytes && JSON.parse(strFromU8(progressBytes)) };
+    progress = progressBytes && JSON.parse(strFromU8(progressBytes));
   } catch {
     return { files, skipped: [...skipped, "Left out the progress, because it is damaged."] };
   }
+  if (progress?.scores && progress.partNumbering === undefined)
+    throw new UsageError(`${name} is from release 1.3, so nothing was changed. ${oldReleaseAdvice}`);
+  return { files, skipped, progress };
 }
 
 function unzip(name: string, bytes: Uint8Array): { [path: string]: Uint8Array } {

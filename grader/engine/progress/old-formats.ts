@@ -1,12 +1,4 @@
 /* Converts the progress of release 2.0, which had one format for its files, one for a browser and one for an archive. */
-import {
-  formatRegradeNotice,
-  listPartsToRegrade,
-  omitRenumbered,
-  partNumbering,
-  renumberPart,
-  renumberSkips,
-} from "../course/releases/renumbering.ts";
 import { parseJsonOrNull, parseProgress } from "./record.ts";
 
 type Fields = { [key: string]: unknown };
@@ -25,10 +17,8 @@ function createReader(readText: (name: string) => string | undefined) {
   return { read, unreadable };
 }
 
-/** Converts the progress in an archive. The notes name the parts of release 1.3 whose scores had to be dropped. */
-export function convertOldProgress(
-  archived: unknown,
-): ReturnType<typeof parseProgress> & { notes: string[] } {
+/** Converts the progress in an archive. */
+export function convertOldProgress(archived: unknown): ReturnType<typeof parseProgress> {
   const old = toFields(archived);
   const tables: { [name: string]: Fields } = {
     quiz: toFields(old.quiz),
@@ -75,20 +65,8 @@ export function convertOldProgress(
       for (const [question, answer] of listEntries(read(key)))
         add("predictions", `${id}/${question}`, answer);
   }
-  const { progress, isDamaged: hasBadEntries } = parseProgress(tables);
-  const isDamaged = hasBadEntries || unreadable.length > 0;
-  if (old.partNumbering === partNumbering) return { progress, isDamaged, notes: [] };
-
-  const { results, places, hints, general } = progress;
-  const dropped = listPartsToRegrade(
-    Object.keys(results).filter((part) => results[part]?.status !== "not-started"),
-  );
-  progress.results = omitRenumbered(results);
-  progress.places = omitRenumbered(places);
-  progress.hints = omitRenumbered(hints);
-  general.skips = renumberSkips(general.skips ?? []);
-  general.latest = renumberPart(general.latest);
-  return { progress, isDamaged, notes: dropped.length > 0 ? [formatRegradeNotice(dropped)] : [] };
+  const { progress, isDamaged } = parseProgress(tables);
+  return { progress, isDamaged: isDamaged || unreadable.length > 0 };
 }
 
 /** Converts the files in .workbook, given a function that reads one if it exists. */
@@ -100,7 +78,6 @@ export function convertOldFiles(readFile: (name: string) => string | undefined) 
     path: read("path.json"),
     quiz: read("quiz-progress.json"),
     reading: read("reading-progress.json"),
-    partNumbering: readFile(`part-numbering-${partNumbering}`) === undefined ? 1 : partNumbering,
   });
   return { ...converted, isDamaged: converted.isDamaged || unreadable.length > 0, unreadable };
 }
@@ -132,6 +109,6 @@ export function convertOldStorage(
     quiz: read("quiz-progress"),
     reading: read("reading"),
   };
-  const converted = convertOldProgress({ scores, ...rest, browser, partNumbering });
+  const converted = convertOldProgress({ scores, ...rest, browser });
   return { ...converted, isDamaged: converted.isDamaged || unreadable.length > 0 };
 }

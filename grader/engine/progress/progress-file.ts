@@ -7,6 +7,7 @@ import { type FolderLock, lockFolder } from "#support/folder-lock.mjs";
 import { UsageError } from "#support/usage-error.ts";
 import { wrapOutput } from "#support/wrap.ts";
 import { statePath } from "../course/paths.ts";
+import { numberingMarker, oldReleaseAdvice } from "../course/releases/part-numbering.ts";
 import { applyEvents, type LearnerEvent } from "./events.ts";
 import { convertOldFiles } from "./old-formats.ts";
 import { formatDamageNotice, type ProgressRecord, parseJsonOrNull, parseProgress } from "./record.ts";
@@ -14,8 +15,18 @@ import { formatDamageNotice, type ProgressRecord, parseJsonOrNull, parseProgress
 /** Returns the path of the record. */
 export const getProgressPath = (root: string) => statePath(root, "progress.json");
 
+/** Throws a `UsageError` if the workbook's progress is from release 1.3, whose updater takes any later release. */
+export function assertCurrentNumbering(root: string): void {
+  const has = (name: string) => existsSync(statePath(root, name));
+  if (existsSync(getProgressPath(root)) || has(numberingMarker)) return;
+  if (["hints.json", "skipped-steps.json"].some(has))
+    throw new UsageError(
+      `This command changed nothing, because your work is from release 1.3. ${oldReleaseAdvice}`,
+    );
+}
+
 /** Reads the files of release 2.0, which stand in for the record until it is first written. */
-export function readOldProgress(root: string): ReturnType<typeof convertOldFiles> {
+function readOldProgress(root: string): ReturnType<typeof convertOldFiles> {
   return convertOldFiles((name) =>
     existsSync(statePath(root, name)) ? readFileSync(statePath(root, name), "utf8") : undefined,
   );

@@ -5,10 +5,11 @@ import { writeFileAtomic } from "#support/files.ts";
 import { readOutput } from "#support/subprocess.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { projectRoot, statePath } from "../course/paths.ts";
+import { packWork, unpackWork } from "../course/work-archive.ts";
 import { applyEvents, type LearnerEvent, type PartSummary } from "./events.ts";
 import { convertOldFiles, convertOldProgress, convertOldStorage } from "./old-formats.ts";
 import { findLastFailure, findOpenStep, findResumeStep } from "./part-state.ts";
-import { getProgressPath, readProgress, updateProgress } from "./progress-file.ts";
+import { assertCurrentNumbering, getProgressPath, readProgress, updateProgress } from "./progress-file.ts";
 import { parseProgress } from "./record.ts";
 import { planProgressImport, selectScores } from "./transfer.ts";
 
@@ -188,6 +189,17 @@ describe("the file", () => {
       expect(print.mock.calls).toEqual([[expect.stringContaining(name)]]);
     },
   );
+
+  test("a workbook or an archive from release 1.3 is told to pass through 2.0", () => {
+    const root = createTestFolder();
+    assertCurrentNumbering(root);
+    writeFileAtomic(statePath(root, "hints.json"), "{}");
+    expect(() => assertCurrentNumbering(root)).toThrow("pass through release 2.0");
+    writeFileAtomic(statePath(root, "part-numbering-2"), "");
+    assertCurrentNumbering(root);
+    const archive = packWork({ files: new Map(), progress: { scores: [] } });
+    expect(() => unpackWork("old.zip", archive, [])).toThrow("pass through release 2.0");
+  });
 
   test("a malformed event is refused, and doesn't hold up the next", async () => {
     const root = createTestFolder();

@@ -35,16 +35,14 @@ export function planProgressImport(
   own: ProgressRecord,
   scores: readonly CheckedScore[],
 ): { event: LearnerEvent; notes: string[] } {
-  const { progress, isDamaged, notes } =
-    "scores" in Object(archived)
-      ? convertOldProgress(archived)
-      : { ...parseProgress(archived), notes: [] as string[] };
+  const { progress, isDamaged } =
+    "scores" in Object(archived) ? convertOldProgress(archived) : parseProgress(archived);
   if (JSON.stringify(progress).length > maxImportLength)
     return {
       ...planProgressImport({}, own, scores),
       notes: [`Left out the progress, because it takes over ${maxImportLength / 1e6} MB.`],
     };
-  if (isDamaged) notes.push("Left out the parts of the progress that are damaged.");
+  const notes = isDamaged ? ["Left out the parts of the progress that are damaged."] : [];
   // A hint would print the suspects' text, and an offer that counts as seen would let a skip go ahead unconfirmed.
   for (const [part, result] of Object.entries(progress.results))
     progress.results[part] = {

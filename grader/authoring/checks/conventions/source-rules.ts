@@ -169,7 +169,7 @@ const chapterSpecificPaths = [
   /^grader\/cluster\/(commit|sql|stores)\/|^grader\/cli\/commands\/cluster\.ts$/,
   /^grader\/cluster\/(composite-node|controller-main|node-protocol|replica-mover|sql-console)\.ts$/,
   // These are about the course as a whole: its map, the plans for a term, its old numbers, and the examples in help messages.
-  /\/(diagrams\/database-map\.tsx|syllabus\/plans\.ts|course\/commands\.mjs|releases\/renumbering\.ts)$/,
+  /\/(diagrams\/database-map\.tsx|syllabus\/plans\.ts|course\/commands\.mjs|releases\/part-numbering\.ts)$/,
   // These measure or test the project on particular chapters.
   /\/(benchmarks|scaffold)\/|\/(sample-runs|test-class|test-exports|take-screenshots|wrapped-solutions\/exceptions)\.ts$/,
 ];

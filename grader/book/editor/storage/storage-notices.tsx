@@ -1,9 +1,7 @@
 import { diffComm } from "node-diff3";
 import { useLayoutEffect, useState } from "preact/hooks";
-import { listUngradedParts } from "#book/client/renumber-storage.ts";
 import { readStoredJson } from "#book/client/storage.ts";
 import { mergeWork } from "#engine/compiler/merge-work.ts";
-import { formatRegradeNotice } from "#engine/course/releases/renumbering.ts";
 import { exportWork } from "./transfer.ts";
 import type { StubUpdate, WorkspaceFiles } from "./workspace-files.ts";
 
@@ -17,7 +15,6 @@ export function StorageNotices({ workspace }: { readonly workspace: WorkspaceFil
   const [, setVersion] = useState(0);
   const rerender = () => setVersion((version) => version + 1);
   useLayoutEffect(() => workspace.onStatusChange(rerender), []);
-  const ungraded = listUngradedParts(workspace.slug);
   return (
     <div class="notices">
       {(workspace.saveFailure || workspace.isPassUnsaved) && (
@@ -34,11 +31,6 @@ export function StorageNotices({ workspace }: { readonly workspace: WorkspaceFil
           <button type="button" onClick={exportWork}>
             Download
           </button>
-        </div>
-      )}
-      {ungraded.length > 0 && (
-        <div role="status">
-          <p>{formatRegradeNotice(ungraded)}</p>
         </div>
       )}
       <OldFormatNotice slug={workspace.slug} />

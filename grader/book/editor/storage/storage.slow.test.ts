@@ -210,6 +210,7 @@ describeBook("the editor never loses work", () => {
       [`work/${slug}`]: JSON.stringify({ "client.ts": "// in the old format" }),
       [`work/${slug}/server.ts`]: JSON.stringify({ text: `${oldStub}// mine\n`, stub: oldStub }),
       [`work/${slug}/renamed.ts`]: JSON.stringify({ text: "// in a file that is gone", stub: "// stub" }),
+      "part-numbering-2": "[]",
       "points/page": "{",
       reading: "null",
     };

@@ -1,7 +1,6 @@
 import { isLocalServer } from "#book/client/local-api.ts";
 import { addLayers, type LayerReader } from "#engine/compiler/add-layers.ts";
 import type { SourceFile, SubmissionSource } from "#engine/compiler/submission.ts";
-import { relabelTodos } from "#engine/compiler/transforms/relabel-todos.ts";
 import type { FileBackup } from "#engine/course/backups/backup-store.ts";
 import type { CodePass } from "#engine/course/backups/passed-code.ts";
 import { getFileLayer, listLayerSlugs, selectLayerFiles, toExercisePath } from "#engine/course/layers.ts";
@@ -102,16 +101,7 @@ export class WorkspaceFiles {
       files.#layers.set(layer, { own, substitute });
     };
     await Promise.all([files.#saver.start(), ...listLayerSlugs(slug).map(openLayer)]);
-    for (const file of files.files) {
-      const text = files.#relabel(file, files.text(file));
-      if (text !== files.text(file)) files.write(file, text);
-    }
     return files;
-  }
-
-  /** Saved, imported or restored code may have the part numbers of release 1.3. */
-  #relabel(file: string, text: string): string {
-    return relabelTodos(this.slug, file, text, this.#stubs);
   }
 
   /** Calls the listener with the name of each file that changes by other means than `write`. */
@@ -189,7 +179,7 @@ export class WorkspaceFiles {
   /** Like `replace`, for files that belong together: it replaces all of them or none. */
   async replaceAll(texts: ReadonlyMap<string, string>, reason: string): Promise<boolean> {
     const changes = [...texts]
-      .map(([file, text]) => ({ file, text: this.#relabel(file, text), old: this.text(file) }))
+      .map(([file, text]) => ({ file, text, old: this.text(file) }))
       .filter(({ text, old }) => text !== old);
     for (const { file, old } of changes) {
       const isBackedUp = old === this.stub(file) || (await this.#storage.addBackup(file, old, reason));
@@ -237,8 +227,7 @@ export class WorkspaceFiles {
 
   /** Returns how a file's stub has changed since the reader started editing it. A removed file's new stub is empty. */
   findStubUpdate(file: string): StubUpdate | undefined {
-    const original = this.#storage.getOriginalStub?.(file);
-    const oldStub = original && this.#relabel(file, original);
+    const oldStub = this.#storage.getOriginalStub?.(file);
     const newStub = this.#stubs[file] ?? "";
     return oldStub === undefined || oldStub === newStub ? undefined : { oldStub, newStub };
   }
