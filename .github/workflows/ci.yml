@@ -41,12 +41,11 @@ jobs:
         shell: bash
       - run: npm test
 
-  # Adds browsers, real databases and the sandbox. .ci/run installs Debian packages. At night, or when it is started by
-  # hand, it runs every check with a new base seed, which takes five to six hours on two cores.
+  # Adds browsers, real databases and the sandbox. .ci/run installs Debian packages.
   debian:
-    if: vars.FULL_CI == 'true'
+    if: vars.FULL_CI == 'true' && (github.event_name == 'push' || github.event_name == 'pull_request')
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 360 || 90 }}
+    timeout-minutes: 90
     container:
       # .ci/run knows where this release of Debian keeps Wine and the browsers.
       image: node:26-bookworm
@@ -61,10 +60,8 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: micromamba --version
-      - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: .ci/run
-      - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        name: Grade the alternative solutions of the chapters that changed
+      - run: .ci/run
+      - name: Grade the alternative solutions of the chapters that changed
         shell: bash
         run: |
           base=${{ github.event.pull_request.base.sha || github.event.before }}
@@ -73,8 +70,37 @@ jobs:
           chapters=$(git diff --name-only "$base" HEAD | sed -nE 's#^(exercises|solutions|grader/suites)/([0-9]{2}-[^/]+)/.*#\2#p' | sort -u | paste -sd '|')
           [ -n "$chapters" ] || exit 0
           npx vitest run --config grader/vitest.config.ts --mode full right-answers -t "$chapters"
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: .ci/run full --seed="$GITHUB_RUN_NUMBER"
+
+  # At night, or when it is started by hand, this runs all of `.ci/run full` with a new base seed. One job would come
+  # close to GitHub's limit of six hours. The setup is that of the job above.
+  nightly:
+    if: vars.FULL_CI == 'true' && (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch')
+    strategy:
+      fail-fast: false
+      matrix:
+        share:
+          - --shard=1/5 test
+          - --shard=2/5 test
+          - --shard=3/5 test
+          - --shard=4/5 test
+          - --shard=5/5 test
+          - mutants
+          - learner handouts branches windows node-versions labs api
+    runs-on: ubuntu-latest
+    timeout-minutes: 300
+    container:
+      image: node:26-bookworm
+      options: --init --privileged
+    steps:
+      - uses: actions/checkout@v7
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: micromamba --version
+      - run: .ci/run full system install
+      - run: .ci/run full --seed="$GITHUB_RUN_NUMBER" ${{ matrix.share }}
 
   # The commands of docs/class-reference.md for macOS and Windows.
   docker:

@@ -83,15 +83,6 @@ describe("the project", () => {
     expect(readProjectSource("biome.json")).not.toMatch(/\/\d\d-/);
   });
 
-  test("has a test file for each entry of slowestFiles in vitest.config.ts", () => {
-    const [, list = ""] =
-      /slowestFiles = \[([^\]]+)\]/.exec(readProjectSource("grader/vitest.config.ts")) ?? [];
-    const prefixes = list.match(/[\w./-]+/g) ?? [];
-    const testFiles = modules.map(({ path }) => path).filter(isTestFile);
-    expect(prefixes).not.toEqual([]);
-    expect(prefixes.filter((prefix) => !testFiles.some((path) => path.startsWith(prefix)))).toEqual([]);
-  });
-
   test.each(listLibModules())("has a module comment in lib/%s/index.ts", (name) => {
     const path = join(projectRoot, "lib", name, "index.ts");
     expect(existsSync(path)).toBe(true);

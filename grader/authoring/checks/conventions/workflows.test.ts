@@ -44,8 +44,21 @@ test("a copy runs one job on Linux, and nothing at night", () => {
 
 test("the variables that CONTRIBUTING.md names turn on the other jobs, independently", () => {
   const [checks = "", book = ""] = read("CONTRIBUTING.md").match(/(?<=^\| `)[A-Z_]+(?=` \|)/gm) ?? [];
-  const allChecks = ["test ubuntu-latest macos-latest windows-latest 20.19 lts/*", "debian", "docker"];
-  for (const event of ["push", "schedule"])
-    expect(listJobs(event, { [checks]: "true" }), event).toEqual(allChecks);
+  const tests = "test ubuntu-latest macos-latest windows-latest 20.19 lts/*";
+  expect(listJobs("push", { [checks]: "true" })).toEqual([tests, "debian", "docker"]);
+  expect(listJobs("schedule", { [checks]: "true" })).toEqual([
+    tests,
+    expect.stringMatching(/^nightly /),
+    "docker",
+  ]);
   expect(listJobs("push", { [book]: "true" })).toEqual(["test ubuntu-latest lts/*", "build", "deploy"]);
+});
+
+test("the nightly jobs cover each step of the full run, and each shard of its tests", () => {
+  const shares = workflows.flatMap(({ jobs }) => jobs.nightly?.strategy?.matrix.share ?? []);
+  const shards = shares.filter((share) => share.startsWith("--shard"));
+  expect(shards).toEqual(shards.map((_, index) => `--shard=${index + 1}/${shards.length} test`));
+  const named = shares.flatMap((share) => share.split(" "));
+  const steps = read(".ci/run").match(/(?<=^step_)[\w-]+/gm);
+  expect(steps?.filter((step) => !named.includes(step))).toEqual(["system", "install", "class-marks"]);
 });

@@ -1,7 +1,8 @@
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { checkVariant } from "#authoring/check-variant.ts";
+import { readFailingTests } from "#authoring/failing-tests.ts";
 import { resolveOverlay } from "#engine/compiler/resolve-target.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
@@ -9,12 +10,13 @@ import { Grader } from "#engine/runner/grader.ts";
 import { buildVariantOverlay, listVariants } from "#engine/variants/variants.ts";
 
 const chapter = "19-your-database";
+const failingTests = readFailingTests(projectRoot, chapter);
+const grader = await Grader.open();
+afterAll(() => grader.close());
 
 test.each([1, 2, 3])(
   "chapter 19's solution gets full marks on the substitutes under seed %i",
   async (seed) => {
-    const grader = await Grader.open();
-    onTestFinished(() => grader.close());
     const { parts, typeErrors } = await withTempFolder((folder) => {
       for (const slug of ["14-distributed-sql", chapter])
         cpSync(solutionPath(projectRoot, slug), join(folder, slug), { recursive: true });
@@ -31,17 +33,17 @@ test.each([1, 2, 3])(
   },
 );
 
-// Anyone can choose the substitutes, so they must not be an easier course.
+// Anyone can choose the substitutes, so they must not be an easier course. wrong-answers.ts checks the usual layers.
 test.each(listVariants(projectRoot, chapter).filter((variant) => variant.expect))(
-  "$name fails on both stacks",
+  "$name also fails on the substitutes",
   async (variant) => {
-    const grader = await Grader.open();
-    onTestFinished(() => grader.close());
     const overlay = buildVariantOverlay(projectRoot, chapter, variant.name);
-    for (const replaced of [[], ["05-partitioning", "12-raft"]]) {
-      const compiled = await grader.compile(chapter, overlay, replaced);
-      const { isCaught } = await checkVariant(grader, variant, 0, { compiled });
-      expect(isCaught, `with substitutes for [${replaced}]`).toBe(true);
-    }
+    const compiled = await grader.compile(chapter, overlay, ["05-partitioning", "12-raft"]);
+    const onlyTest = failingTests.get(variant.name);
+    const likely = await checkVariant(grader, variant, 0, { compiled, ...(onlyTest && { onlyTest }) });
+    const { isCaught, problem } = likely.isCaught
+      ? likely
+      : await checkVariant(grader, variant, 0, { compiled });
+    expect(isCaught, problem).toBe(true);
   },
 );
