@@ -8,7 +8,7 @@ import { listFiles } from "#engine/course/list-files.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
 import { checkFolderSizes, checkImportCycles, checkPackages, checkTypeNames } from "./project-rules.ts";
-import { isTestFile, listSourceFiles, type ModuleSummary, parseSource } from "./source-files.ts";
+import { listSourceFiles, type ModuleSummary, parseSource } from "./source-files.ts";
 import { checkWording, lintSource } from "./source-rules.ts";
 
 describe("the project", () => {
