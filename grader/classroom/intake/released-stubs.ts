@@ -46,6 +46,10 @@ export const stubsByRelease: { readonly [release: string]: string } = {
     a19a0dcd161b 58c795b9b7e7 5ca68dc07c9f ea55d4c63dc0 fbc856862db6 9c63fc5b32d5 cef88f9a7e1f 7fd3825d51dd
     f0952e91266f 753b6ec7caeb f26c7b93c3cd 424347e07aec f3f926603b8a 0688707dfb8c 35d65750d01a c5df21d27ce9
     902deb99c2e0 c3c1ba1b00b1 5daa3e4f0bbb 334b35163678 3d8e1733353c 4615a3e832a9`,
+  "2.1": `
+    889676aaee2f 689feb115f57 9778933036cd 035fa3ae2aa9 fffde5cbb4b5 68097fb6e6af 243a1ce42dc5 17c1041a60bb
+    55ef0c9976a8 d2deb7918756 8b010ed7d7de c823929564d6 04b5077b9450 196fb3eb4abc 8c3c186bc2a8 4d5860076ff1
+    7627c28874df 16ab6d19d182 6088193d2e40 212f092fa985`,
 };
 
 /** The fingerprints of the stubs of all releases. */
