@@ -1,4 +1,4 @@
-/* Runs the ticks and the buttons that pages/steps.tsx puts into a lesson. */
+/* Runs the ticks and the buttons that pages/steps.ts puts into a lesson. */
 import type { StepMentions } from "../editor/step-place.ts";
 import type { EditorTarget } from "./editor-target.ts";
 import { countSteps, isStepSkipped } from "./progress.ts";

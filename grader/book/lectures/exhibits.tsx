@@ -2,7 +2,7 @@ import { renderToString } from "preact-render-to-string";
 import { readChapterText } from "#engine/course/chapter-text.ts";
 import { listLiveFigures } from "#engine/course/live-figures.ts";
 import { listPuzzles } from "#puzzles/puzzle-files.ts";
-import { insertStills } from "../stills/still-file.tsx";
+import { renderStill } from "../stills/still-file.tsx";
 
 /** Returns the HTML of the figures and puzzles that a chapter's slides can embed, by names such as "figure:10/crash". */
 export function listExhibits(root: string, slug: string): Map<string, () => string> {
@@ -11,7 +11,8 @@ export function listExhibits(root: string, slug: string): Map<string, () => stri
   const exhibits = new Map<string, () => string>();
   for (const figure of listLiveFigures(text)) {
     const kind = puzzles.includes(figure.slice("NN/".length)) ? "puzzle" : "figure";
-    const render = () => insertStills(root, slug, renderToString(<figure data-live={figure} />));
+    const render = () =>
+      renderToString(<figure data-live={figure}>{renderStill(root, slug, figure)}</figure>);
     exhibits.set(`${kind}:${figure}`, render);
   }
   return exhibits;

@@ -28,6 +28,16 @@ export interface SlideDeck {
   readonly css: string;
 }
 
+const isTitle = ({ type, tag }: Token) => type === "heading_open" && tag === "h1";
+
+/** Marpit shows the tokens of its slides only to a subclass. */
+class DeckRenderer extends Marpit {
+  /** Returns the indexes of the title slides in the deck that was rendered last. */
+  listTopicStarts(): number[] {
+    return (this.lastSlideTokens ?? []).flatMap((tokens: Token[], i) => (tokens.some(isTitle) ? [i] : []));
+  }
+}
+
 /**
  * Renders a chapter's file in chapters/lectures/, or the given text in its place.
  *
@@ -37,13 +47,23 @@ export function renderDeck(
   root: string,
   slug: string,
   text = readTextFile(lecturePath(root, slug)),
-): SlideDeck {
+): SlideDeck & { readonly topicStarts: readonly number[] } {
   const markdown = new createMarkdown({ typographer: true }).disable("replacements");
   // These have to run before Marpit collects the tokens of each slide.
   markdown.use(embedExhibits, root, slug).use(inlineDiagrams).use(markChoices);
-  const marpit = new Marpit({ markdown, container: new Element("main"), printable: false, anchor: false });
+  const marpit = new DeckRenderer({
+    markdown,
+    container: new Element("main"),
+    printable: false,
+    anchor: false,
+  });
   const { html, comments, css } = marpit.render(text, { htmlAsArray: true });
-  return { slides: html, notes: comments.map((paragraphs) => paragraphs.join("\n\n")), css };
+  return {
+    slides: html,
+    notes: comments.map((paragraphs) => paragraphs.join("\n\n")),
+    css,
+    topicStarts: marpit.listTopicStarts(),
+  };
 }
 
 /** Marks the items such as "- (a) None", whose letter takes the place of a bullet. */
@@ -106,10 +126,9 @@ export function renderLecturePage(
 }
 
 function renderTopic(root: string, { slug, title }: LectureTopic): SlideDeck {
-  const { slides, notes, css } = renderDeck(root, slug);
-  const starts = slides.flatMap((slide, i) => (slide.includes("<h1") ? [i] : []));
+  const { slides, notes, css, topicStarts } = renderDeck(root, slug);
   const index = readTopics(root, slug).findIndex((topic) => topic.title === title);
-  const [start, end] = starts.slice(index);
+  const [start, end] = topicStarts.slice(index);
   return { slides: slides.slice(start, end), notes: notes.slice(start, end), css };
 }
 
@@ -144,10 +163,9 @@ function embedExhibits(md: MarkdownIt, root: string, slug: string): void {
       line = token.map?.[0] ?? line;
       if (token.type === "hr") hasImage = false;
       // Topics are found by these headings, so a slide can't have two.
-      const isTitle = token.type === "heading_open" && token.tag === "h1";
-      if (isTitle && hasTitle)
+      if (isTitle(token) && hasTitle)
         throw reject('A slide can have one "#" heading. Put "---" before this one, or use "##".');
-      hasTitle = token.type !== "hr" && (hasTitle || isTitle);
+      hasTitle = token.type !== "hr" && (hasTitle || isTitle(token));
       if (token.type === "fence" && token.info === "mermaid") {
         if (hasImage) throw reject("A slide can have one image or diagram. Split the slide.");
         hasImage = true;

@@ -9,7 +9,7 @@ export function applyBookWording(markdown: string): string {
   return (
     markdown
       // The renderer has HTML turned off, so it would print the comments that mark generated regions.
-      .replace(/^<!--.*-->$/gm, "")
+      .replace(/^<!--(?! page: ).*-->$/gm, "")
       .replace(/<(span|div)\s+data-book="([^"]*)">.*?<\/\1>/gs, "$2")
       .replace(/\brun\s`npm\srun\sgrade\s(\d\d\.\d+)`/g, "[grade $1 in the editor](editor:$1)")
       .replace(/\bRun\s`npm\srun\sgrade\s(\d\d\.\d+)`/g, "[Grade $1 in the editor](editor:$1)")

@@ -5,7 +5,7 @@ import { projectRoot } from "#engine/course/paths.ts";
 import type { CourseChapter } from "./course.ts";
 import { renderCover } from "./cover.tsx";
 import { renderLectureList } from "./lecture-list.tsx";
-import { createRenderer } from "./markdown.tsx";
+import { createParser } from "./markdown.tsx";
 import { renderChapterPage } from "./page.tsx";
 
 const mark = (field: string) => `${field} Map<K, V> & "x"`;
@@ -55,8 +55,8 @@ test("a chapter shows authors' text literally", () => {
     puzzle: `## Puzzle: ${mark("puzzle")}`,
     caption: `~~~text live=01/sample\n${mark("caption")}\n~~~`,
   };
-  const render = createRenderer([{ name: mark("term"), id: "log", definition: mark("definition") }]);
-  const html = renderChapterPage(chapter, render(Object.values(blocks).join("\n\n")), course);
+  const parse = createParser([{ name: mark("term"), id: "log", definition: mark("definition") }]);
+  const html = renderChapterPage(chapter, parse(Object.values(blocks).join("\n\n")), course);
   expectEscaped(html, [...contentsFields, ...Object.keys(blocks), "term", "file", "deadline"]);
 });
 
@@ -66,7 +66,7 @@ test("the list of lectures shows authors' text literally", () => {
 });
 
 test("a title and a description keep text that looks like a tag", () => {
-  const page = createRenderer([])("# 01 A Set<K>\n\nIt returns\na *new* Promise<T>.");
+  const page = createParser([])("# 01 A Set<K>\n\nIt returns\na *new* Promise<T>.");
   expect(page).toMatchObject({ title: "01 A Set<K>", description: "It returns a new Promise<T>." });
 });
 

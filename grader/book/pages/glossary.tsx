@@ -1,7 +1,8 @@
 import type { MarkdownIt, StateCore, Token } from "markdown-it";
 import type { VNode } from "preact";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
-import { RawHtml, renderBlock } from "./html.ts";
+import { RawHtml } from "./html.ts";
+import { createBlock } from "./tokens.ts";
 
 /** An entry in the glossary. */
 export interface GlossaryTerm {
@@ -96,12 +97,12 @@ function addMarginNotes(state: StateCore, byHref: ReadonlyMap<string, GlossaryTe
   }
   state.tokens = state.tokens.flatMap((token) => {
     if (!notes.has(token)) return [token];
-    const content = renderBlock(
+    const margin = createBlock(
       <div class="margin-notes" role="note">
         {notes.get(token)}
       </div>,
     );
-    return [Object.assign(new state.Token("html_block", "", 0), { content }), token];
+    return [margin, token];
   });
 }
 

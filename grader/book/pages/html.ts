@@ -15,13 +15,3 @@ export function RawHtml({ html }: { html: string }): VNode {
 export function renderBlock(element: VNode): string {
   return `${renderToString(element)}\n`;
 }
-
-/** Returns the plain text of HTML that the book has rendered. */
-export function extractText(html: string): string {
-  return html
-    .replace(/<(?:"[^"]*"|[^">])+>/g, "")
-    .replace(
-      /&(lt|gt|amp|quot|#39);/g,
-      (_, name: string) => ({ lt: "<", gt: ">", amp: "&", "#39": "'" })[name] ?? '"',
-    );
-}

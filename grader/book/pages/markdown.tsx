@@ -1,4 +1,4 @@
-import createMarkdown, { type MarkdownIt, type Token } from "markdown-it";
+import createMarkdown, { type Env, type MarkdownIt, type Token } from "markdown-it";
 import anchor from "markdown-it-anchor";
 import type { ComponentChild } from "preact";
 import { renderToString } from "preact-render-to-string";
@@ -8,48 +8,65 @@ import { applyBookWording } from "./book-wording.ts";
 import { inlineDiagrams } from "./diagrams.tsx";
 import { type GlossaryTerm, markGlossaryLinks } from "./glossary.tsx";
 import { highlightLines } from "./highlight-code.tsx";
-import { RawHtml, renderBlock } from "./html.ts";
+import { renderBlock } from "./html.ts";
 import { renderPredictBoxes } from "./predict.tsx";
 import { renderRoad } from "./road.tsx";
-import { foldExplanations, formatLessons } from "./steps.tsx";
+import { markPageStarts } from "./split-pages.tsx";
+import { foldExplanations, formatLessons } from "./steps.ts";
 import { TextTable } from "./text-tables.tsx";
+import { createHtml, createInlineElement, insertAfter, readFence, readPlainText } from "./tokens.ts";
 import { TraceBlock } from "./trace-block.tsx";
 import { linkTraceLines } from "./trace-links.ts";
 
-/** A Markdown document rendered as HTML, with the metadata that its page needs. */
-export interface RenderedPage {
+/** A Markdown document as tokens, with the metadata that its page needs. */
+export interface ParsedPage {
   readonly title: string;
   /** The first paragraph, as plain text. */
   readonly description: string;
-  readonly html: string;
+  readonly tokens: readonly Token[];
+  /** Renders some of the tokens as HTML, or by default all of them. */
+  readonly render: (tokens?: readonly Token[]) => string;
   /** The glossary terms that the page links to, with their definitions as HTML. */
   readonly terms: { readonly [id: string]: { readonly name: string; readonly definition: string } };
 }
 
+interface ParseOptions {
+  readonly isGlossary?: boolean;
+  /** Returns what a live figure shows until it has loaded. */
+  readonly renderStill?: (figure: string) => ComponentChild;
+}
+
+/** The caption of an indented block of code. */
+export const terminalCaption = "In a terminal";
+
 /**
- * Creates a function that renders a chapter's Markdown, including its special fences for traces, figures and snippets.
+ * Creates a function that parses a chapter's Markdown, including its special fences for traces, figures and snippets.
  */
-export function createRenderer(
+export function createParser(
   terms: readonly GlossaryTerm[],
-): (text: string, isGlossary?: boolean) => RenderedPage {
+): (text: string, options?: ParseOptions) => ParsedPage {
   const md = new createMarkdown({ html: false, linkify: false, typographer: true }).use(anchor, {
     // Use GitHub's heading IDs, so the same links work there and in the book.
     slugify: slugifyHeading,
     permalink: anchor.permalink.headerLink({ safariReaderFix: true }),
   });
+  md.use(markPageStarts).use(foldExplanations).use(formatLessons).use(markHeadingNumbers);
   md.use(linkTraceLines).use(markGlossaryLinks, terms).use(demoteEmptyHeaders).use(rewriteLinks);
-  md.use(renderPredictBoxes).use(inlineDiagrams).use(foldExplanations).use(renderRoad);
+  // These turn tokens into HTML, so they come after the rules that change text.
+  md.use(renderPredictBoxes).use(inlineDiagrams).use(renderRoad).use(groupOpening);
   // Of the typographer, keep only curly quotes. Its other rules would turn the choice "(c)" into a copyright sign.
   md.disable("replacements");
 
-  md.renderer.rules.fence = (tokens, index) => {
-    const element = renderFence(tokens[index] as Token);
-    return element ? renderBlock(element) : "";
+  md.renderer.rules.fence = (tokens, index, _, env) => {
+    const token = tokens[index] as Token;
+    const element = renderFence(token, env as ParseOptions);
+    if (!element) return "";
+    return token.block ? renderBlock(element) : renderToString(element);
   };
   md.renderer.rules.code_block = (tokens, index) =>
     renderBlock(
       <figure class="code">
-        <figcaption>In a terminal</figcaption>
+        <figcaption>{terminalCaption}</figcaption>
         <pre class="terminal" tabindex={0}>
           <code>{tokens[index]?.content.trimEnd()}</code>
         </pre>
@@ -58,15 +75,14 @@ export function createRenderer(
   md.renderer.rules.table_open = () => '<div class="wide" tabindex="0"><table>\n';
   md.renderer.rules.table_close = () => "</table></div>\n";
 
-  return (text, isGlossary = false) => {
-    const env: { isGlossary: boolean; terms?: ReadonlySet<GlossaryTerm> } = { isGlossary };
+  return (text, options) => {
+    const env: Env & { terms?: ReadonlySet<GlossaryTerm> } = { ...options };
     // As a fence, a figure is one token, which the rules for images and prose leave alone.
     const fenced = replaceLiveFigures(
       text,
       ({ figure, question, instruction }) => `~~~text live=${figure}\n${question}\n${instruction}\n~~~`,
     );
     const tokens = md.parse(applyBookWording(fenced), env);
-    const html = formatLessons(formatHeadings(md.renderer.render(tokens, md.options, env)));
     const mentioned = [...(env.terms ?? [])].map(
       ({ id, name, definition }) =>
         [id, { name, definition: md.renderInline(definition, { isGlossary: true }) }] as const,
@@ -74,7 +90,8 @@ export function createRenderer(
     return {
       title: readFirstBlock(tokens, "heading_open"),
       description: readFirstBlock(tokens, "paragraph_open"),
-      html,
+      tokens,
+      render: (some = tokens) => md.renderer.render([...some], md.options, env),
       terms: Object.fromEntries(mentioned),
     };
   };
@@ -82,15 +99,14 @@ export function createRenderer(
 
 /** Returns the plain text of the first heading or paragraph, or "" if there is none. */
 function readFirstBlock(tokens: readonly Token[], opening: "heading_open" | "paragraph_open"): string {
-  const children = tokens.find((_, i) => tokens[i - 1]?.type === opening)?.children ?? [];
-  return children.map(({ type, content }) => (type === "softbreak" ? " " : content)).join("");
+  return readPlainText(tokens.find((_, i) => tokens[i - 1]?.type === opening));
 }
 
-function renderFence({ info, content }: Token) {
-  const [lang = "", ...words] = info.split(/\s+/);
-  const attributes = new Map(words.map((word) => word.split(/=(.*)/s).slice(0, 2) as [string, string]));
+function renderFence(token: Token, { renderStill }: ParseOptions) {
+  const { content } = token;
+  const { lang, attributes } = readFence(token);
   const live = attributes.get("live");
-  if (live) return <FigurePlaceholder name={live} text={content} />;
+  if (live) return <FigurePlaceholder name={live} text={content} still={renderStill?.(live)} />;
   // The live puzzle has this code next to its stage.
   if (attributes.has("puzzle")) return null;
   if (attributes.has("trace")) return <TraceBlock text={content} attributes={attributes} />;
@@ -140,31 +156,34 @@ function renderLines(text: string, highlighted: readonly ComponentChild[]) {
   return <code>{lines.map((line, i) => [i > 0 && "\n", renderLine(line, i)])}</code>;
 }
 
-/** Sets off the numbers of the chapter and its parts, and groups the title with its subtitle and signature figure. */
-function formatHeadings(html: string): string {
-  return html
-    .replace(
-      /(<h[12] id=[^>]*><a [^>]*><span>)(\d\d(?:\.\d+)?) /g,
-      (_, tags, number) =>
-        tags +
-        renderToString(
-          <>
-            <span class="number">{number}</span>{" "}
-          </>,
-        ),
-    )
-    .replace(
-      /^(<h1 .*?<\/h1>)\n(?:(<p>(?:(?!<\/p>).)*<\/p>)\n(<figure [^>]*data-live=.*?<\/figure>))?/s,
-      (_, title, subtitle = "", figure = "") =>
-        renderBlock(
-          <div class="opening">
-            <hgroup>
-              <RawHtml html={title + subtitle} />
-            </hgroup>
-            <RawHtml html={figure} />
-          </div>,
-        ),
-    );
+/** Sets off the numbers in the headings of the chapter and its parts. */
+function markHeadingNumbers(md: MarkdownIt): void {
+  md.core.ruler.push("numbers", ({ tokens }) => {
+    for (const [i, { type, tag }] of tokens.entries()) {
+      if (type !== "heading_open" || (tag !== "h1" && tag !== "h2")) continue;
+      // The heading's link to itself opens with two tokens.
+      const children = tokens[i + 1]?.children ?? [];
+      const text = children[2];
+      const [number] = /^\d\d(\.\d+)?(?= )/.exec(text?.content ?? "") ?? [];
+      if (text?.type !== "text" || !number) continue;
+      text.content = text.content.slice(number.length);
+      children.splice(2, 0, ...createInlineElement("span", { class: "number" }, number));
+    }
+  });
+}
+
+/** Groups the title with its subtitle and signature figure, if it has both. */
+function groupOpening(md: MarkdownIt): void {
+  md.core.ruler.push("opening", ({ tokens }) => {
+    const [, , titleEnd, , , subtitleEnd, figure] = tokens;
+    if (titleEnd?.type !== "heading_close" || titleEnd.tag !== "h1") return;
+    tokens.unshift(createHtml('<div class="opening"><hgroup>'));
+    if (subtitleEnd?.type === "paragraph_close" && figure && readFence(figure).attributes.has("live")) {
+      titleEnd.block = false;
+      insertAfter(tokens, subtitleEnd, createHtml("</hgroup>"));
+      insertAfter(tokens, figure, createHtml("</div>\n\n"));
+    } else insertAfter(tokens, titleEnd, createHtml("</hgroup></div>\n"));
+  });
 }
 
 /** Rewrites relative links to Markdown files so that they point to the rendered pages, and "editor:" links. */
@@ -194,10 +213,11 @@ function demoteEmptyHeaders(md: MarkdownIt): void {
 }
 
 /** Stands in for an interactive figure, with the first line of its caption in bold. */
-function FigurePlaceholder({ name, text }: { name: string; text: string }) {
+function FigurePlaceholder({ name, text, still }: { name: string; text: string; still: ComponentChild }) {
   const [question, ...rest] = text.trim().split("\n");
   return (
     <figure data-live={name}>
+      {still}
       <figcaption>
         <b>{question}</b> {rest.join(" ")}
       </figcaption>

@@ -5,16 +5,9 @@ import type { CourseChapter, CoursePart } from "./course.ts";
 import { formatChapterTitle, LinkList, renderDocument } from "./document.tsx";
 import { getSlidesPage } from "./generated-pages.ts";
 import { RawHtml } from "./html.ts";
-import type { RenderedPage } from "./markdown.tsx";
+import type { ParsedPage } from "./markdown.tsx";
 import { buildDefaultPath, OptionalNote } from "./path.tsx";
-import {
-  type ChapterPage,
-  hasSteps,
-  readHeading,
-  splitChapter,
-  splitGlossary,
-  splitTestingReference,
-} from "./split-pages.tsx";
+import { type ChapterPage, hasSteps, splitChapter, splitGlossary, splitMarkedPages } from "./split-pages.tsx";
 
 interface PagerLink {
   readonly href: string;
@@ -30,6 +23,7 @@ interface ArticleProps {
   /** All the pages of the chapter. */
   readonly pages: readonly ChapterPage[];
   readonly page: ChapterPage;
+  readonly html: string;
   /** The title of the document, which is also that of its first page. */
   readonly title: string;
 }
@@ -37,15 +31,23 @@ interface ArticleProps {
 /** Renders the complete HTML document for a chapter, with all of its pages. */
 export function renderChapterPage(
   chapter: CourseChapter,
-  { html, title, description, terms }: RenderedPage,
+  parsed: ParsedPage,
   course: readonly CourseChapter[],
 ): string {
-  const pages = listPages(chapter, html);
+  const { title, description, terms, render } = parsed;
+  const pages = listPages(chapter, parsed);
   const body = (
     <>
       <main id="text" tabindex={-1}>
         {pages.map((page) => (
-          <Article course={course} chapter={chapter} pages={pages} page={page} title={title} />
+          <Article
+            course={course}
+            chapter={chapter}
+            pages={pages}
+            page={page}
+            html={render(page.tokens)}
+            title={title}
+          />
         ))}
       </main>
       <section id="workspace" aria-label="Exercises" hidden />
@@ -76,7 +78,7 @@ export function renderChapterPage(
   });
 }
 
-function Article({ course, chapter, pages, page, title }: ArticleProps) {
+function Article({ course, chapter, pages, page, html, title }: ArticleProps) {
   const index = pages.indexOf(page);
   const isFirst = index === 0;
   const following = pages[index + 1];
@@ -104,7 +106,7 @@ function Article({ course, chapter, pages, page, title }: ArticleProps) {
           {isOptional(course, chapter, page) && <span class="path-note"> · Optional</span>}
         </p>
       )}
-      <RawHtml html={page.html} />
+      <RawHtml html={html} />
       {isFirst && chapter.parts.length > 0 && (
         <>
           {deadlines.map(({ parts, text }) => (
@@ -181,12 +183,12 @@ function listPagerLinks(
   ];
 }
 
-function listPages({ name, title, parts, hasQuiz }: CourseChapter, html: string): ChapterPage[] {
-  if (name === "glossary") return splitGlossary(html);
-  if (name === "testing") return splitTestingReference(html);
-  return parts.length > 0
-    ? splitChapter(name, html, hasQuiz)
-    : [{ id: readHeading(html).id, label: title, title, html }];
+function listPages(
+  { name, title, parts, hasQuiz }: CourseChapter,
+  { tokens, render }: ParsedPage,
+): ChapterPage[] {
+  if (name === "glossary") return splitGlossary(tokens, render);
+  return parts.length > 0 ? splitChapter(name, tokens, hasQuiz) : splitMarkedPages(title, tokens);
 }
 
 function formatPageTitle({ part, title }: ChapterPage): string {

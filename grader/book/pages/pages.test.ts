@@ -13,15 +13,15 @@ import { readPuzzles } from "./course-puzzles.ts";
 import { linkDatabaseMap } from "./diagrams.tsx";
 import { listGeneratedPages } from "./generated-pages.ts";
 import { parseGlossary } from "./glossary.tsx";
-import { createRenderer } from "./markdown.tsx";
+import { createParser } from "./markdown.tsx";
 import { BookPages } from "./pages.ts";
-import { findRoad } from "./road.tsx";
-import { readHeading, splitChapter } from "./split-pages.tsx";
+import { splitChapter } from "./split-pages.tsx";
 
 const coreChapters = await listCoreChapters(projectRoot);
 const pages = new BookPages(projectRoot);
 const html = new Map<string, string>();
 for (const name of pages.listNames()) html.set(name, await pages.renderHtml(name));
+const parse = createParser([]);
 const listIds = (text: string) => new Set([...text.matchAll(/ id="([^"]+)"/g)].map(([, id]) => id));
 
 test("following Next from chapter 01 visits every part and reading of the cores, and ends at the summary", () => {
@@ -55,8 +55,8 @@ test("a step's explanation is folded, with its figure, and has its own search re
 
 test("the quiz comes before the problems, or last in a chapter that has none", () => {
   const listLabels = (end: string) =>
-    splitChapter("20-queues", `<h1 id="queues">Queues</h1>${end}`, true).map(({ label }) => label);
-  expect(listLabels('<h2 id="problems">Problems</h2>')).toEqual(["Intro", "Quiz", "Problems"]);
+    splitChapter("20-queues", parse(`# Queues\n\n${end}`).tokens, true).map(({ label }) => label);
+  expect(listLabels("## Problems")).toEqual(["Intro", "Quiz", "Problems"]);
   expect(listLabels("")).toEqual(["Intro", "Quiz"]);
 });
 
@@ -114,18 +114,18 @@ test("line numbers link to the trace, and only linked terms get a popup", () => 
     { name: "quorum", id: "quorum", definition: "enough *replicas*" },
     { name: "log", id: "log", definition: "a *list*" },
   ];
-  const page = createRenderer(terms)(sample);
-  expect(page.html.match(/<li id="run1-\d"/g)).toEqual([
+  const page = createParser(terms)(sample);
+  expect(page.render().match(/<li id="run1-\d"/g)).toEqual([
     '<li id="run1-3"',
     '<li id="run1-4"',
     '<li id="run1-9"',
   ]);
-  expect(page.html).toContain(
+  expect(page.render()).toContain(
     'Lines <a class="line" href="#run1-4">4</a> and\n<a class="line" href="#run1-9">9</a>',
   );
-  expect(page.html).toContain("line 5 is");
-  expect(page.html).toContain("<strong>quorum</strong>");
-  expect(page.html).toContain('<a href="glossary.html#log" class="term">log</a>');
+  expect(page.render()).toContain("line 5 is");
+  expect(page.render()).toContain("<strong>quorum</strong>");
+  expect(page.render()).toContain('<a href="glossary.html#log" class="term">log</a>');
   expect(page.terms).toEqual({ log: { name: "log", definition: "a <em>list</em>" } });
 });
 
@@ -165,14 +165,14 @@ test("a chapter embeds the definitions of the glossary terms it links to", () =>
 });
 
 test("a diagram is inlined in both of its layouts, without the styles of its file", () => {
-  const { html } = createRenderer([])("# 01 Sample\n\n![A <ring>](images/05-partitioning-ring.svg)\n");
+  const html = parse("# 01 Sample\n\n![A <ring>](images/05-partitioning-ring.svg)\n").render();
   expect(html.match(/<svg role="img" aria-label="A &lt;ring&gt;" class="[^"]*"/g)).toHaveLength(2);
   expect(html).toContain(">user:7</text>");
   expect(html).not.toMatch(/<img|<style|display:none|<p>/);
 });
 
 test.each(["index", "preface"])("the road on the %s page links to every experiment, in order", (name) => {
-  const stops = findRoad(html.get(name) ?? "").matchAll(/data-stop="(\d+)".*?href="(.*?)"/g);
+  const stops = (html.get(name) ?? "").matchAll(/data-stop="(\d+)".*?href="(.*?)"/g);
   const expected = coreChapters.flatMap((slug) =>
     listCoreSections(readChapterText(projectRoot, slug))
       .filter(({ heading }) => heading === experimentHeading)
@@ -191,9 +191,10 @@ test("chapter 19's map links to every chapter", () => {
 
 test("the map doesn't link to a chapter that a handout leaves out", async () => {
   const course = await loadCourse(projectRoot, ["05-partitioning"]);
-  expect(linkDatabaseMap('<a data-target="05.2"><a data-target="12.1">', course)).toBe(
-    '<a data-target="05.2" href="./05-partitioning.html#052-consistent-hashing"><a data-target="12.1">',
-  );
+  const { tokens, render } = parse("![The map](images/19-your-database-map.svg)");
+  const map = render(linkDatabaseMap(tokens, course));
+  expect(map).toMatch(/<a data-target="05\.\d" href="\.\/05-partitioning\.html#05\d-/);
+  expect(map).toContain('<a data-target="12.1" class=');
 });
 
 test("the puzzles are listed by par, and a handout lists only those of its chapters", async () => {
@@ -250,8 +251,8 @@ test.each([
     ["Intro", "Overview", "20.1", "Puzzle"],
   ],
 ])("the objectives have a page of their own, wherever the puzzle is: %j", (headings, labels) => {
-  const { html } = createRenderer([])(["# Queues", ...headings].join("\n\n## "));
-  expect(splitChapter("20-queues", html, false).map(({ label }) => label)).toEqual(labels);
+  const { tokens } = parse(["# Queues", ...headings].join("\n\n## "));
+  expect(splitChapter("20-queues", tokens, false).map(({ label }) => label)).toEqual(labels);
 });
 
 const listPages = (name: string) =>
@@ -262,7 +263,7 @@ test.each(listChapters(projectRoot))(
   async (slug) => {
     const { parts, isLocal } = await loadRubric(projectRoot, slug);
     const articles = listPages(slug);
-    const pageIds = articles.map((article) => readHeading(article).id).slice(1);
+    const pageIds = articles.map((article) => /<h\d id="(.*?)"/.exec(article)?.[1] ?? "").slice(1);
     // So has each puzzle, overview, reading and end of a core, any section that follows a puzzle, and the rest of a long lesson.
     const isExtra = (id: string, i: number) =>
       /^(puzzle-|what-you-just-built|what-youll-build$|recap$|going-further$)|-continued$/.test(id) ||
@@ -311,7 +312,7 @@ test("the chapters and the preface never send the book's reader to a terminal to
 test("a passage can have one wording for the book and another for GitHub", () => {
   const text =
     '# 01 Sample\n\nNow run `npm run grade 01.1`, and <span data-book="press *Hint*">type\n`hint`</span>.\n';
-  expect(createRenderer([])(text).html).toContain(
+  expect(parse(text).render()).toContain(
     '<p>Now <a href="#workspace" data-editor="01.1">grade 01.1 in the editor</a>, and press <em>Hint</em>.</p>',
   );
 });
@@ -336,7 +337,7 @@ test("each step has a link that grades it, whether or not its text asks for a ru
     "An afterthought.",
     "## 01.2 Retry",
   ];
-  const { html } = createRenderer([])(text.join("\n\n"));
+  const html = parse(text.join("\n\n")).render();
   expect(html).toContain('<p class="part-facts">3 points · 1 hour, easy · 2 steps</p>');
   expect(html.match(/(?<=class="grade-step">)[^<]*/g)).toEqual([
     "grade your code",
@@ -353,28 +354,26 @@ test("a long lesson continues on a second page", () => {
   const split = (count: number) => {
     const steps = Array.from({ length: count }, (_, i) => `### Step ${i + 1}: Work`);
     const text = ["# 01 Sample", "## 01.1 Serve", ...steps, "### What you just built"].join("\n\n");
-    return splitChapter("01-sample", createRenderer([])(text).html, false).slice(2);
+    return splitChapter("01-sample", parse(text).tokens, false).slice(2);
   };
   expect(split(7)).toEqual([]);
   expect(split(8)).toMatchObject([{ id: "what-you-just-built", continues: "011-serve" }]);
   expect(split(9)).toMatchObject([{ title: "01.1 Serve, continued", continues: "011-serve" }]);
-  expect(split(9)[0]?.html.match(/Step \d|What you just built/g)).toEqual([
-    "Step 6",
-    "Step 7",
-    "Step 8",
-    "Step 9",
-    "What you just built",
-  ]);
+  expect(
+    parse("")
+      .render(split(9)[0]?.tokens)
+      .match(/Step \d|What you just built/g),
+  ).toEqual(["Step 6", "Step 7", "Step 8", "Step 9", "What you just built"]);
 });
 
 test("a term in bold gets the first sentence of its definition in the margin, once", () => {
   const definition = "A [list](#list) of entries (Gray, 1978). It only grows. (03)";
-  const render = createRenderer([{ name: "log", id: "log", definition }]);
-  const page = render(
+  const parse = createParser([{ name: "log", id: "log", definition }]);
+  const page = parse(
     "A [log](glossary.md#log).\n\nA [**log**](glossary.md#log).\n\nA [**log**](glossary.md#log).",
   );
-  expect(page.html.match(/<div.*/g)).toEqual([
+  expect(page.render().match(/<div.*/g)).toEqual([
     '<div class="margin-notes" role="note"><p><b>log</b> A list of entries.</p></div>',
   ]);
-  expect(page.html).toMatch(/<\/div>\n<p>A <a [^>]*><strong>/);
+  expect(page.render()).toMatch(/<\/div>\n<p>A <a [^>]*><strong>/);
 });

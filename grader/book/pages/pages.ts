@@ -2,19 +2,19 @@ import { readdirSync } from "node:fs";
 import { listChapterFiles, readChapterText, readPage } from "#engine/course/chapter-text.ts";
 import { chapterPath } from "#engine/course/paths.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { insertStills } from "../stills/still-file.tsx";
+import { renderStill } from "../stills/still-file.tsx";
 import { lintPredictions } from "../text/predictions.ts";
 import { type CourseChapter, loadCourse } from "./course.ts";
 import { renderCover } from "./cover.tsx";
 import { linkDatabaseMap } from "./diagrams.tsx";
 import { getSlidesPage, listGeneratedPages, listLectures } from "./generated-pages.ts";
 import { linkDefiningSections, parseGlossary } from "./glossary.tsx";
-import { extractText } from "./html.ts";
 import { renderLectureList } from "./lecture-list.tsx";
-import { createRenderer, type RenderedPage } from "./markdown.tsx";
+import { createParser, type ParsedPage } from "./markdown.tsx";
 import { renderChapterPage } from "./page.tsx";
 import { renderPuzzleList } from "./puzzle-list.tsx";
-import { findRoad } from "./road.tsx";
+import { listSearchEntries } from "./search-index.ts";
+import { getNotes, readFence } from "./tokens.ts";
 
 /** A page of optional material is shown within its chapter. In release 1.3, its name started with "stretch". */
 const chapterFile = /^(?!further-|stretch-)[a-z0-9-]+\.md$/;
@@ -36,18 +36,12 @@ const pageOrder = [
 ];
 const rank = (name: string) => pageOrder.indexOf(pageOrder.includes(name) ? name : "NN");
 
-const liveFigure = /<figure [^>]*data-live=.*?<\/figure>/gs;
-const explanation = /<details id="([^"]*)" class="our-answer"><summary>(.*?)<\/summary>(.*?)<\/details>/s;
-const hiddenAnswer = /<template>.*?<\/template>/gs;
-/** Like code, a table makes a poor excerpt in a search result. */
-const codeBlock = /<figure class="code".*?<\/figure>|<pre\b.*?<\/pre>|<table.*?<\/table>/gs;
-
-/** Renders the book's pages lazily from Markdown, and each at most once. */
+/** Renders the book's pages lazily from Markdown, and parses each at most once. */
 export class BookPages {
   readonly #root: string;
-  readonly #cache = new Map<string, RenderedPage>();
+  readonly #cache = new Map<string, ParsedPage>();
   #course: readonly CourseChapter[] | undefined;
-  #renderer: ReturnType<typeof createRenderer> | undefined;
+  #parser: ReturnType<typeof createParser> | undefined;
 
   /** `course` is the result of `loadCourse`, if that is known already. */
   constructor(root: string, course?: readonly CourseChapter[]) {
@@ -73,48 +67,30 @@ export class BookPages {
     if (lecture) return (await loadSlides()).renderLecturePage(this.#root, lecture, course);
     const chapter = course.find((candidate) => candidate.name === name);
     if (chapter) {
-      const html = renderChapterPage(chapter, this.#renderPage(name), course);
-      return insertStills(this.#root, name, linkDatabaseMap(html, course));
+      const page = this.#parsePage(name);
+      return renderChapterPage(chapter, { ...page, tokens: linkDatabaseMap(page.tokens, course) }, course);
     }
     const graded = course.filter(({ parts }) => parts.length > 0);
     const featured = graded.find(({ manifest }) => manifest.coverPuzzle) ?? graded[0];
     const slug = featured?.name ?? "preface";
     const puzzle = featured?.manifest.coverPuzzle;
-    const figures = this.#renderPage(slug).html.match(liveFigure) ?? [];
-    const figure = puzzle ? figures.find((each) => each.includes(`/${puzzle}"`)) : (figures[0] ?? "");
-    if (figure === undefined)
+    const { tokens, render } = this.#parsePage(slug);
+    const figure = tokens.find((token) =>
+      readFence(token)
+        .attributes.get("live")
+        ?.endsWith(puzzle ? `/${puzzle}` : ""),
+    );
+    if (puzzle && !figure)
       throw new UsageError(
         `The rubric of ${slug} puts ${puzzle} on the cover, but the chapter has no such puzzle.`,
       );
-    const road = findRoad(this.#renderPage("preface").html);
-    return renderCover(course, insertStills(this.#root, slug, figure), road);
+    const road = this.#parsePage("preface").tokens.find((token) => getNotes(token).figure === "road");
+    return renderCover(course, figure ? render([figure]).trimEnd() : "", road?.content.trimEnd() ?? "");
   }
 
   /** Returns the search index as JSON, with one entry per section. */
   buildSearchIndex(names = this.#listChapters()): string {
-    const entries: object[] = [];
-    for (const name of names) {
-      const { title, html } = this.#renderPage(name);
-      for (const section of html.split(/(?=<h[1-3] )/)) {
-        if (!/^<h\d/.test(section)) continue;
-        const [, id = "", heading = ""] = /^<h\d id="([^"]*)"[^>]*>(.*?)<\/h\d>/s.exec(section) ?? [];
-        const content = section.replace(/^<h\d.*?<\/h\d>/s, "").replace(hiddenAnswer, " ");
-        const addEntry = (anchor: string, label: string, body: string) =>
-          entries.push({
-            id: `${name}.html#${anchor}`,
-            chapter: title,
-            title: toPlainText(label),
-            text: toPlainText(body.replace(codeBlock, " ").replace(liveFigure, " ")),
-            figures: toPlainText(body.match(liveFigure)?.join(" ") ?? ""),
-            code: toPlainText(body.match(codeBlock)?.join(" ") ?? ""),
-          });
-        addEntry(id, heading, content.replace(explanation, " "));
-        // Its own entry links to a folded passage, which opens it.
-        const [, anchor, summary, folded = ""] = explanation.exec(content) ?? [];
-        if (anchor) addEntry(anchor, `${heading} › ${summary}`, folded);
-      }
-    }
-    return JSON.stringify(entries);
+    return JSON.stringify(names.flatMap((name) => listSearchEntries(name, this.#parsePage(name))));
   }
 
   #listChapters(): string[] {
@@ -130,10 +106,15 @@ export class BookPages {
     return this.#course;
   }
 
-  #renderPage(name: string): RenderedPage {
-    this.#renderer ??= createRenderer(parseGlossary(readChapterText(this.#root, "glossary")));
+  #parsePage(name: string): ParsedPage {
+    this.#parser ??= createParser(parseGlossary(readChapterText(this.#root, "glossary")));
     if (!this.#cache.has(name)) this.#assertPredictionsAnswered(name);
-    const page = this.#cache.get(name) ?? this.#renderer(this.#readText(name), name === "glossary");
+    const page =
+      this.#cache.get(name) ??
+      this.#parser(this.#readText(name), {
+        isGlossary: name === "glossary",
+        renderStill: (figure) => renderStill(this.#root, name, figure),
+      });
     this.#cache.set(name, page);
     return page;
   }
@@ -152,13 +133,4 @@ export class BookPages {
     const slugs = this.#listChapters().filter((slug) => /^\d\d-/.test(slug));
     return linkDefiningSections(text, new Map(slugs.map((slug) => [slug, this.#readText(slug)])));
   }
-}
-
-/** Extracts the searchable text from HTML, leaving out traces and SVG images. */
-function toPlainText(html: string): string {
-  const searchable = html
-    .replace(/<figure class="run".*?<\/figure>|<svg.*?<\/svg>|<div class="margin-notes".*?<\/div>/gs, " ")
-    .replace(/<button [^>]*class="edit-step".*?<\/button>/g, " ")
-    .replace(/<\/(p|li|i|figcaption)>/g, " ");
-  return extractText(searchable).replace(/\s+/g, " ").trim();
 }

@@ -1,6 +1,7 @@
 import type { MarkdownIt, Token } from "markdown-it";
 import { findPredictions, getChoiceLetter, type PredictBox } from "../text/predictions.ts";
-import { RawHtml, renderBlock } from "./html.ts";
+import { RawHtml } from "./html.ts";
+import { createBlock, createText } from "./tokens.ts";
 
 /**
  * Adds a markdown-it rule that renders each Predict box with its choices, or with a text field if it has none. The
@@ -9,27 +10,43 @@ import { RawHtml, renderBlock } from "./html.ts";
 export function renderPredictBoxes(md: MarkdownIt): void {
   md.core.ruler.push("predict", (state) => {
     const boxes = findPredictions(state.tokens);
-    const createHtml = (content: string) => Object.assign(new state.Token("html_block", "", 0), { content });
     // Going backward keeps the positions of the remaining boxes valid.
     for (const box of boxes.toReversed()) {
       const render = (tokens: readonly Token[]) => md.renderer.render([...tokens], md.options, state.env);
-      const question = render(state.tokens.slice(box.open + 1, box.questionEnd)).replace(
-        /<strong>Predict\.<\/strong>\s*/,
-        "",
-      );
-      const html = renderBox(question, box, render);
-      state.tokens.splice(box.open, box.close + 1 - box.open, createHtml(html));
+      const question = state.tokens.slice(box.open + 1, box.questionEnd);
+      removeLabel(question[1]);
+      if (box.letter) removeLabel(box.answer[1]);
+      for (const { children } of box.choices) {
+        const [text] = children ?? [];
+        if (text) text.content = text.content.replace(/^\(\w\)\s+/, "");
+      }
+      const choices = box.choices.flatMap((choice, i) => [
+        createText(getChoiceLetter(i).toUpperCase()),
+        choice,
+      ]);
+      const searchable = [createText("Predict"), ...question, ...choices];
+      const block = createBlock(renderBox(render(question), box, render), { searchable });
+      state.tokens.splice(box.open, box.close + 1 - box.open, block);
     }
   });
+}
+
+/** Removes the bold label with which a paragraph starts, and the space after it. */
+function removeLabel(inline: Token | undefined): void {
+  const children = inline?.children ?? [];
+  children.splice(0, children.findIndex(({ type }) => type === "strong_close") + 1);
+  while (children[0]?.type === "softbreak" || (children[0]?.type === "text" && !children[0].content))
+    children.shift();
+  if (children[0]?.type === "text") children[0].content = children[0].content.trimStart();
 }
 
 function renderBox(
   question: string,
   { choices, answer, letter }: PredictBox,
   render: (tokens: readonly Token[]) => string,
-): string {
+) {
   const buttons = choices.map((choice, i) => {
-    const text = render([choice]).replace(/^\(\w\)\s+/, "");
+    const text = render([choice]);
     return (
       <li>
         <button type="button">
@@ -55,15 +72,15 @@ function renderBox(
         </button>
       </form>
     );
-  const explanation = render(answer).replace(/<strong>\(\w\)<\/strong>\s*/, "");
+  const explanation = render(answer);
   const right = choices.findIndex((_, i) => getChoiceLetter(i) === letter);
-  return renderBlock(
+  return (
     <div class="predict" role="group" aria-label="Predict" data-right={right}>
       <p class="eyebrow">Predict</p>
       <RawHtml html={question} />
       {input}
       <div class="explanation" tabindex={-1} />
       <template dangerouslySetInnerHTML={{ __html: explanation }} />
-    </div>,
+    </div>
   );
 }

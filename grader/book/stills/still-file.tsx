@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { brotliCompressSync, brotliDecompressSync } from "node:zlib";
-import { renderToString } from "preact-render-to-string";
+import type { VNode } from "preact";
 import { stillsFolder } from "#engine/course/live-figures.ts";
 import { chapterPath, folders, suiteFolders, suitePath } from "#engine/course/paths.ts";
 import { RawHtml } from "../pages/html.ts";
@@ -60,19 +60,16 @@ export function readFigureStyles(root: string, slug: string): string {
 }
 
 /**
- * Puts each figure's first frame into its placeholder in a chapter's HTML. A figure that has no still yet keeps its
+ * Returns a figure's first frame, which goes into its placeholder in a page. A figure that has no still yet keeps its
  * caption until it has loaded, so that its author can try it out first.
  */
-export function insertStills(root: string, slug: string, html: string): string {
-  return html.replace(/<figure data-live="([^"]+)">/g, (tag, figure: string) => {
-    const still = readStillSource(getStillPath(root, slug, figure));
-    if (!still) return tag;
-    const frames = (
-      <div class="figure-still" aria-hidden="true" inert>
-        <style dangerouslySetInnerHTML={{ __html: readFigureStyles(root, slug) }} />
-        <RawHtml html={still.frames} />
-      </div>
-    );
-    return tag + renderToString(frames);
-  });
+export function renderStill(root: string, slug: string, figure: string): VNode | undefined {
+  const still = readStillSource(getStillPath(root, slug, figure));
+  if (!still) return undefined;
+  return (
+    <div class="figure-still" aria-hidden="true" inert>
+      <style dangerouslySetInnerHTML={{ __html: readFigureStyles(root, slug) }} />
+      <RawHtml html={still.frames} />
+    </div>
+  );
 }

@@ -1,10 +1,11 @@
 import { statSync } from "node:fs";
+import { renderToString } from "preact-render-to-string";
 import { expect, test } from "vitest";
 import { readChapterText } from "#engine/course/chapter-text.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { listLiveFigures, replaceLiveFigures } from "#engine/course/live-figures.ts";
 import { projectRoot as root } from "#engine/course/paths.ts";
-import { getStillPath, insertStills, listStills } from "./still-file.tsx";
+import { getStillPath, listStills, renderStill } from "./still-file.tsx";
 
 const figures = listChapters(root).flatMap((slug) =>
   listLiveFigures(readChapterText(root, slug)).map((figure) => ({ slug, figure })),
@@ -27,7 +28,7 @@ test("no chapter has a figure in a form that the book or GitHub wouldn't show", 
 
 test("every still gives its page a finished frame", () => {
   for (const { slug, figure } of figures) {
-    const html = insertStills(root, slug, `<figure data-live="${figure}"></figure>`);
+    const html = renderToString(renderStill(root, slug, figure)!);
     expect(html.includes("<svg") && !html.includes('<p class="waiting"'), figure).toBe(true);
   }
 });

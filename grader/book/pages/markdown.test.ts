@@ -1,0 +1,52 @@
+import { expect, test } from "vitest";
+import { createParser } from "./markdown.tsx";
+import { listSearchEntries } from "./search-index.ts";
+import { splitChapter, splitMarkedPages } from "./split-pages.tsx";
+
+const parse = (...blocks: string[]) => createParser([])(["# 01 Sample", ...blocks].join("\n\n"));
+const renderStep = (...blocks: string[]) => parse("## 01.1 Serve", "### Step 2: Reply", ...blocks).render();
+const fold = (text: string) => `<details>\n<summary>Our answer</summary>\n\n${text}\n\n</details>`;
+
+test("a heading inside a block quote doesn't start a page", () => {
+  const { tokens } = parse("## 01.1 Serve", "> ## Problems");
+  expect(splitChapter("01-sample", tokens, false).map(({ label }) => label)).toEqual(["Intro", "01.1"]);
+});
+
+test("a comment under a heading starts a page, and isn't shown", () => {
+  const { tokens, render } = parse("<!-- page: First -->", "## Plan", "## Run", "<!-- page: Second -->");
+  expect(splitMarkedPages("Sample", tokens)).toMatchObject([
+    { id: "01-sample", title: "First" },
+    { id: "run", title: "Second" },
+  ]);
+  expect(render()).not.toContain("page:");
+});
+
+test("the link that grades a step follows the whole of a nested list", () => {
+  const html = renderStep("**Your turn.** Do both:", "- Read:\n  - the log\n- Reply.");
+  expect(html).toMatch(/Reply\.<\/li>\s*<\/ul><p><a [^>]*>Grade step 2/);
+});
+
+test("the link that grades a step isn't folded away when the task ends with plain output", () => {
+  const html = renderStep("**Your turn.** Print this:", "```text\nok\n```", fold("Print it."));
+  expect(html).toMatch(/<\/pre>.*Grade step 2.*<details/s);
+});
+
+test("a Predict box keeps a bold letter in the middle of its answer", () => {
+  const page = parse(
+    "> **Predict.**\n> Why?\n>\n> <details>\n> <summary>Answer</summary>\n>\n> By rule **(b)**.\n>\n> </details>",
+  );
+  expect(page.render()).toContain("<p>Why?</p>");
+  expect(page.render()).toContain("By rule <strong>(b)</strong>.");
+});
+
+test("the search index keeps the cells of a measured table apart", () => {
+  const page = parse("```text figure=sizes\nName  Size\nring  16\n```");
+  expect(listSearchEntries("01-sample", page)).toMatchObject([{ text: "", code: "Name Size ring 16" }]);
+});
+
+test("two folded explanations under one heading share an entry, since the search needs unique IDs", () => {
+  expect(listSearchEntries("01-sample", parse(fold("One."), "Between.", fold("Two.")))).toMatchObject([
+    { text: "Between." },
+    { text: "One. Two." },
+  ]);
+});
