@@ -23,7 +23,6 @@ export function enableSteps(openEditor: (target: EditorTarget) => void): void {
   };
   for (const step of document.querySelectorAll<HTMLElement>(".lesson-step")) {
     addIndicator(step);
-    for (const block of listBlocks(step).filter(isInstruction)) block.classList.add("instruction");
     step.querySelector(".edit-step")?.addEventListener("click", () => openEditor({ origin: step }));
   }
   showTicks();
@@ -91,10 +90,6 @@ function listBlocks(step: Element): Element[] {
   return blocks;
 }
 
-function isInstruction(block: Element): boolean {
-  return block.matches("p") && block.textContent.startsWith("Your turn.");
-}
-
 /** Returns the text of the inline code in some blocks. */
 function listNames(blocks: readonly Element[]): string[] {
   return blocks.flatMap((block) =>
@@ -106,7 +101,7 @@ function listNames(blocks: readonly Element[]): string[] {
 export function listStepMentions(part: string, number: number): StepMentions {
   const steps = listStepElements(part);
   const blocks = steps.slice(number - 1, number).flatMap(listBlocks);
-  const instructions = blocks.filter(isInstruction);
+  const instructions = blocks.filter((block) => block.matches(".instruction"));
   const earlier = steps.slice(0, number - 1).flatMap(listBlocks);
   return { instructions: listNames(instructions), step: listNames(blocks), earlier: listNames(earlier) };
 }

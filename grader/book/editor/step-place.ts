@@ -3,7 +3,7 @@ import { parser } from "@lezer/javascript";
 
 /** The inline code of a step's text, in order, such as "#commit" or "exercises/05-partitioning/ring.ts". */
 export interface StepMentions {
-  /** That of the paragraphs that start with "Your turn." */
+  /** That of the task, which starts with "Your turn." */
   readonly instructions: readonly string[];
   /** That of the whole step. */
   readonly step: readonly string[];

@@ -31,6 +31,14 @@ test("the link that grades a step isn't folded away when the task ends with plai
   expect(html).toMatch(/<\/pre>.*Grade step 2.*<details/s);
 });
 
+test("a task runs up to the folded explanation, and is one paragraph if there is none", () => {
+  const blocks = ["**Your turn.** Sync.", "Then reply."];
+  const html = renderStep(...blocks, fold("Like this."));
+  expect(html.match(/class="instruction"/g)).toHaveLength(2);
+  expect(html).toMatch(/Sync\.<\/p>\n.*Then reply\. <a [^>]*>Grade step 2/);
+  expect(renderStep(...blocks)).toContain("Grade step 2</a>.</p>\n<p>Then reply.</p>");
+});
+
 test("a Predict box keeps a bold letter in the middle of its answer", () => {
   const page = parse(
     "> **Predict.**\n> Why?\n>\n> <details>\n> <summary>Answer</summary>\n>\n> By rule **(b)**.\n>\n> </details>",

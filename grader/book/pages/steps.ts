@@ -98,18 +98,25 @@ function formatStep({ title, tokens }: TokenSection, part: string): Token[] {
       if (verb || isCommand || namesButton) asksToGrade = true;
     }
   }
+  const task = findTask(tokens);
+  for (const [open] of task) if (open?.type === "paragraph_open") open.attrSet("class", "instruction");
   // Most lessons say only once how to run the grader, but the book offers the link at every step.
-  const last = findTask(tokens).at(-1);
+  const last = task.at(-1);
   if (last && !asksToGrade) appendSentence(tokens, last, [...createLink(), createText(".")]);
   return tokens;
 }
 
-/** Returns the blocks of a step's task: the paragraph that starts with "Your turn", and whatever a colon introduces. */
+/**
+ * Returns the blocks of a step's task, from "Your turn" up to the folded explanation. In a step that has none, further
+ * paragraphs are often asides, so the task is one paragraph and whatever its closing colon introduces.
+ */
 function findTask(tokens: readonly Token[]): Token[][] {
   const blocks = splitTokens(tokens, ({ nesting }) => nesting >= 0);
   const start = blocks.findIndex((block) => block.some(startsTask));
   if (start < 0) return [];
   const rest = blocks.slice(start);
+  const fold = rest.findIndex(([open]) => open?.type === "explanation_open");
+  if (fold >= 0) return rest.slice(0, fold);
   const end = rest.findIndex(([, inline]) => !inline?.content.endsWith(":"));
   return end < 0 ? rest : rest.slice(0, end + 1);
 }
