@@ -4,7 +4,7 @@ import { join } from "node:path";
 import MagicString from "magic-string";
 import { updateSafetySentence } from "#book/text/lint-chapter.ts";
 import { formatPartFacts } from "#book/text/lint-lessons.ts";
-import { getChild, getChildren, getDeclaredName, parse, tryParse, walk } from "#engine/compiler/ast.ts";
+import { getDeclaredName, getLiteralValue, parse, tryParse, walk } from "#engine/compiler/ast.ts";
 import { listOverlayFiles } from "#engine/compiler/overlay.ts";
 import { listDeclarations } from "#engine/compiler/restore-part.ts";
 import { listChapterFiles } from "#engine/course/chapter-text.ts";
@@ -49,8 +49,8 @@ export function deriveChapterText(root: string, rubric: Rubric): DerivedFile[] {
 export function deriveIndexes(root: string, slug: string): DerivedFile[] {
   const protocol = tryParse(readTextFile(exercisePath(root, slug, "protocol.ts")));
   const exercise = protocol && listDeclarations(protocol).get("Exercise");
-  const body = exercise && getChild(exercise, "body");
-  const names = (body ? getChildren(body, "body") : []).flatMap((member) => getDeclaredName(member) ?? []);
+  const members = exercise?.type === "TSInterfaceDeclaration" ? exercise.body.body : [];
+  const names = members.flatMap((member) => getDeclaredName(member) ?? []);
   return [exercisePath(root, slug), solutionPath(root, slug)].flatMap((folder) =>
     derive(join(folder, "index.ts"), "it lacks an export that `Exercise` lists", (text) => {
       const missing = names.filter((name) => !text.split(/"[^"]*"|\W/).includes(name));
@@ -79,10 +79,11 @@ export function deriveRubric(
     (text) => {
       const code = new MagicString(text);
       walk(parse(text), (node) => {
+        if (node.type !== "ObjectExpression") return;
         const [id, file, old] = ["part", "file", "order"].map((name) =>
-          getChildren(node, "properties").find((each) => getDeclaredName(each) === name),
+          node.properties.find((each) => getDeclaredName(each) === name),
         );
-        if (!id || getChild(id, "value")?.value !== part) return;
+        if (id?.type !== "Property" || getLiteralValue(id.value) !== part) return;
         if (old) code.overwrite(old.start, old.end, `order: ${JSON.stringify(order)}`);
         else code.appendLeft((file ?? id).end, `, order: ${JSON.stringify(order)}`);
       });

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { getChild, getChildren, parse } from "#engine/compiler/ast.ts";
+import { parse, readExportName } from "#engine/compiler/ast.ts";
 import { findTodos, listTodoParts } from "#engine/compiler/find-todos.ts";
 import { getPageName } from "#engine/course/chapter-text.ts";
 import { loadRubric, readPristineStubs } from "#engine/course/chapters.ts";
@@ -107,7 +107,9 @@ function compareNames(
 }
 
 function listExports(text = ""): string[] {
-  return getChildren(parse(text), "body").flatMap((statement) =>
-    getChildren(statement, "specifiers").map((specifier) => String(getChild(specifier, "exported")?.name)),
+  return parse(text).body.flatMap((statement) =>
+    statement.type === "ExportNamedDeclaration"
+      ? statement.specifiers.map(({ exported }) => readExportName(exported))
+      : [],
   );
 }

@@ -3,9 +3,15 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { formatPartText } from "#classroom/reports/part-failures.ts";
-import { type AstNode, getChild, getDeclaredName, parse, walk } from "#engine/compiler/ast.ts";
+import {
+  type AstNode,
+  getDeclaredName,
+  isFunction,
+  type OptionalNode,
+  parse,
+  walk,
+} from "#engine/compiler/ast.ts";
 import { loadRubricWithTodos } from "#engine/compiler/stub-todos.ts";
-import { functionTypes } from "#engine/compiler/transforms/instrument.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import type { TodoCall } from "#engine/course/rubric.ts";
@@ -103,13 +109,14 @@ test.each([
 /** Puts a `todo` back into a function of the solution. Returns undefined if the solution has no such function. */
 function undoFunction(text: string, call: TodoCall): string | undefined {
   const classes = new Map<AstNode | undefined, string | undefined>();
-  let body: AstNode | undefined;
+  let body: OptionalNode;
   walk(parse(text), (node, parent) => {
     classes.set(node, node.type === "ClassDeclaration" ? `${getDeclaredName(node)}.` : classes.get(parent));
     const name = `${classes.get(node) ?? ""}${getDeclaredName(node) ?? getDeclaredName(parent)}`;
-    if (functionTypes.has(node.type) && name === call.function) body = getChild(node, "body");
+    if (isFunction(node) && name === call.function) body = node.body;
   });
-  return body && `${text.slice(0, body.start)}{ return todo("${call.part}"); }${text.slice(body.end)}`;
+  if (!body) return undefined;
+  return `${text.slice(0, body.start)}{ return todo("${call.part}"); }${text.slice(body.end)}`;
 }
 
 test.each({ quick: [], ci: ["10-two-phase-commit"], full: listChapters(projectRoot) }[inject("tier")])(

@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { getChild, getChildren, getDeclaredName, parse } from "#engine/compiler/ast.ts";
+import { getDeclaredName, getImportedName, isTypeOnly, parse } from "#engine/compiler/ast.ts";
 import { commonImports } from "#engine/compiler/transforms/unbound-names.ts";
 import { readChapterText } from "#engine/course/chapter-text.ts";
 import { listCoreChapters, readPristineStubs } from "#engine/course/chapters.ts";
@@ -24,22 +24,19 @@ const designChoices: { readonly [file: string]: readonly string[] } = {
 const importInstruction = /\bimport\b(?! *(?:type )?[{*])[^.;]{0,60}#(?:lib|protocol)\/[\w-]+/gi;
 
 function listValueImports(text: string): { name: string; from: string }[] {
-  return getChildren(parse(text), "body")
-    .filter(({ type, importKind }) => type === "ImportDeclaration" && importKind !== "type")
+  return parse(text)
+    .body.filter((statement) => statement.type === "ImportDeclaration")
     .flatMap((statement) =>
-      getChildren(statement, "specifiers")
-        .filter(({ importKind }) => importKind !== "type")
-        .map((specifier) => ({
-          name: String(getChild(specifier, "imported")?.name),
-          from: String(getChild(statement, "source")?.value),
-        })),
+      statement.specifiers
+        .filter((specifier) => !isTypeOnly(statement) && !isTypeOnly(specifier))
+        .map((specifier) => ({ name: getImportedName(specifier), from: statement.source.value })),
     );
 }
 
 /** Returns whether a stub exports a function that is already written. */
 function isGivenFunction(stub: string, name: string): boolean {
-  return getChildren(parse(stub), "body").some((statement) => {
-    const declaration = getChild(statement, "declaration");
+  return parse(stub).body.some((statement) => {
+    const declaration = statement.type === "ExportNamedDeclaration" ? statement.declaration : undefined;
     const isFunction = declaration?.type === "FunctionDeclaration" && getDeclaredName(declaration) === name;
     return isFunction && !stub.slice(statement.start, statement.end).includes("todo(");
   });

@@ -1,4 +1,4 @@
-import { type AstNode, getChild, getChildren, parse } from "#engine/compiler/ast.ts";
+import { type AstNode, getDeclaredName, listDeclarators, parse, unwrapExport } from "#engine/compiler/ast.ts";
 import { UsageError } from "#support/usage-error.ts";
 
 /**
@@ -25,7 +25,7 @@ function extractRegion(text: string, name: string): string | undefined {
 }
 
 function extractDeclaration(text: string, name: string): string {
-  const exported = getChildren(parse(text), "body").find(
+  const exported = parse(text).body.find(
     (statement) => statement.type === "ExportNamedDeclaration" && listDeclaredNames(statement).includes(name),
   );
   if (!exported) throw new UsageError(`no export or region is named ${name}`);
@@ -36,11 +36,5 @@ function extractDeclaration(text: string, name: string): string {
 
 /** Returns the names that an `export` statement declares. */
 function listDeclaredNames(statement: AstNode): string[] {
-  const declaration = getChild(statement, "declaration");
-  if (!declaration) return [];
-  const declared = [declaration, ...getChildren(declaration, "declarations")];
-  return declared.flatMap((node) => {
-    const id = getChild(node, "id");
-    return id ? [String(id.name)] : [];
-  });
+  return listDeclarators(unwrapExport(statement)).flatMap((node) => getDeclaredName(node) ?? []);
 }

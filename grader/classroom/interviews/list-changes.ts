@@ -4,10 +4,11 @@
  */
 import {
   type AstNode,
+  type ESTree,
   formatIdentifier,
-  getChild,
-  getChildren,
   getLineNumber,
+  getProperty,
+  isCall,
   parse,
   walk,
 } from "#engine/compiler/ast.ts";
@@ -92,7 +93,7 @@ export function applyEdit(text: string, { start, end, replacement }: TextEdit): 
 }
 
 /** Replaces comments with spaces, so that every position stays the same. */
-function blankComments(text: string, tree: AstNode): string {
+function blankComments(text: string, tree: ESTree.Program): string {
   const inLiteral = new Uint8Array(text.length);
   walk(
     tree,
@@ -105,13 +106,15 @@ function blankComments(text: string, tree: AstNode): string {
   return characters.join("");
 }
 
+type InfixExpression = ESTree.BinaryExpression | ESTree.PrivateInExpression | ESTree.LogicalExpression;
+
 /** Finds the edits to one file. */
 class EditFinder {
   readonly #text: string;
   /** The names of the functions that make something durable. */
   readonly #savers: readonly string[];
   /** The conditions under which a guard, which is an `if` that exits early, rejects something. */
-  readonly #rejections = new Set<AstNode | undefined>();
+  readonly #rejections = new Set<AstNode>();
   readonly #edits: TextEdit[] = [];
 
   constructor(text: string, savers: readonly string[]) {
@@ -119,7 +122,7 @@ class EditFinder {
     this.#savers = savers;
   }
 
-  find(tree: AstNode): TextEdit[] {
+  find(tree: ESTree.Program): TextEdit[] {
     walk(tree, (node, parent) => {
       if (node.end - node.start > maxChangedLines * maxLineLength) return;
       if (node.type === "ExpressionStatement") this.#dropEffect(node, parent);
@@ -131,40 +134,41 @@ class EditFinder {
     return this.#edits;
   }
 
-  #dropEffect(statement: AstNode, parent: AstNode | undefined): void {
-    const callee = getChild(getChild(statement, "expression") as AstNode, "callee");
-    const name = formatIdentifier(callee && (getChild(callee, "property") ?? callee)) ?? "";
+  #dropEffect(statement: ESTree.ExpressionStatement, parent: AstNode | undefined): void {
+    if (!isCall(statement.expression)) return;
+    const { callee } = statement.expression;
+    const name = formatIdentifier(getProperty(callee) ?? callee) ?? "";
     if (this.#savers.includes(name)) this.#remove(statement, parent, "durability");
     else if (name === "setTimer") this.#remove(statement, parent, "timer");
     else if (/\bdisk\.(set|delete)$/.test(this.#quote(callee))) this.#remove(statement, parent, "other");
   }
 
-  #dropCheck(statement: AstNode, parent: AstNode | undefined): void {
-    const test = getChild(statement, "test") as AstNode;
+  #dropCheck(statement: ESTree.IfStatement, parent: AstNode | undefined): void {
+    const { test } = statement;
     const condition = this.#quote(test);
-    const isGuard = /\b(return|continue|break)\b/.test(this.#quote(getChild(statement, "consequent")));
+    const isGuard = /\b(return|continue|break)\b/.test(this.#quote(statement.consequent));
     if (isGuard) this.#rejections.add(test);
     // Removing a null check only crashes the code, and a test of the type only dispatches a message.
     if (statement.alternate || /^!?\w+( [=!]==? (undefined|null))?$|\.type ===/.test(condition)) return;
     if (!isGuard && /^![\w.#]+\.(has|includes)\([^()]*\)$/.test(condition))
       this.#replace(test, "check", "true");
-    else if (test.operator !== "||")
+    else if (test.type !== "LogicalExpression" || test.operator !== "||")
       this.#remove(statement, parent, isGuard ? classifyCondition(condition) : "other");
   }
 
   /** Makes a condition accept more. One that accepts less merely stops the code from doing its job. */
-  #dropOperand(node: AstNode): void {
+  #dropOperand(node: ESTree.LogicalExpression): void {
     const isRejection = this.#rejections.has(node);
-    if (isRejection) this.#rejections.add(getChild(node, "left")).add(getChild(node, "right"));
+    if (isRejection) this.#rejections.add(node.left).add(node.right);
     if (node.operator !== (isRejection ? "||" : "&&")) return;
     const { left, right } = splitOperands(node, this.#text);
-    if (getChild(node, "left")?.operator !== node.operator)
+    if (node.left.type !== "LogicalExpression" || node.left.operator !== node.operator)
       this.#replace(node, classifyCondition(left), right);
     this.#replace(node, classifyCondition(right), left);
   }
 
-  #shiftComparison(node: AstNode): void {
-    const operator = shiftedOperators[String(node.operator)];
+  #shiftComparison(node: InfixExpression): void {
+    const operator = shiftedOperators[node.operator];
     if (!operator) return;
     const original = this.#quote(node);
     const { left, right } = splitOperands(node, this.#text);
@@ -175,10 +179,10 @@ class EditFinder {
     else this.#replace(node, protocolWords.test(original) ? "boundary" : "other", shifted);
   }
 
-  #dropBound(call: AstNode, parent: AstNode | undefined): void {
-    const bounds = getChildren(call, "arguments");
-    if (bounds.length !== 2 || !/^Math\.(min|max)$/.test(this.#quote(getChild(call, "callee")))) return;
-    const assigned = parent?.type === "AssignmentExpression" && this.#quote(getChild(parent, "left"));
+  #dropBound(call: ESTree.CallExpression, parent: AstNode | undefined): void {
+    const bounds = call.arguments;
+    if (bounds.length !== 2 || !/^Math\.(min|max)$/.test(this.#quote(call.callee))) return;
+    const assigned = parent?.type === "AssignmentExpression" && this.#quote(parent.left);
     // Any other expression might need parentheses.
     const simple = bounds.filter(({ type }) => /^(Identifier|Member|Call)/.test(type));
     for (const bound of simple.map((each) => this.#quote(each)))
@@ -193,8 +197,8 @@ class EditFinder {
     this.#edits.push({ kind, start, end, replacement });
   }
 
-  #quote(node: AstNode | undefined): string {
-    return node ? this.#text.slice(node.start, node.end) : "";
+  #quote({ start, end }: AstNode): string {
+    return this.#text.slice(start, end);
   }
 }
 
@@ -203,9 +207,9 @@ function classifyCondition(condition: string): ChangeKind {
 }
 
 /** Returns the text on each side of an operator. Unlike the operands' own ranges, that includes their parentheses. */
-function splitOperands(node: AstNode, text: string): { left: string; right: string } {
-  const operator = String(node.operator);
-  const position = text.indexOf(operator, getChild(node, "left")?.end);
+function splitOperands(node: InfixExpression, text: string): { left: string; right: string } {
+  const { operator } = node;
+  const position = text.indexOf(operator, node.left.end);
   return {
     left: text.slice(node.start, position).trim(),
     right: text.slice(position + operator.length, node.end).trim(),

@@ -1,4 +1,11 @@
-import { type AstNode, getChildren, parse, unwrapExpression, walk } from "#engine/compiler/ast.ts";
+import {
+  type AstNode,
+  canHaveSource,
+  parse,
+  unwrapExport,
+  unwrapExpression,
+  walk,
+} from "#engine/compiler/ast.ts";
 
 /** The structure of a source file, without its names, literals, types, comments and layout. */
 export interface FileTokens {
@@ -49,7 +56,7 @@ export function tokenize(text: string): FileTokens {
       if (!isTransparent(node) && !isLeaf(node)) emit(")", node.end - 1);
     }
   };
-  for (const statement of getChildren(parse(text), "body").filter((node) => !isImportOrExportList(node)))
+  for (const statement of parse(text).body.filter((node) => !isImportOrExportList(node)))
     walk(statement, (node, parent) => {
       closeUntil(parent);
       open.push(node);
@@ -70,12 +77,9 @@ function isLeaf(node: AstNode): boolean {
 
 /** A template without placeholders is just a string in other quotes. */
 function isLiteral(node: AstNode): boolean {
-  return (
-    node.type === "Literal" ||
-    (node.type === "TemplateLiteral" && getChildren(node, "expressions").length === 0)
-  );
+  return node.type === "Literal" || (node.type === "TemplateLiteral" && node.expressions.length === 0);
 }
 
-function isImportOrExportList({ type, declaration }: AstNode): boolean {
-  return type === "ImportDeclaration" || (type.startsWith("Export") && !declaration);
+function isImportOrExportList(node: AstNode): boolean {
+  return canHaveSource(node) && unwrapExport(node) === node;
 }

@@ -1,6 +1,6 @@
 import MagicString from "magic-string";
 import { getFileLayer } from "../course/layers.ts";
-import { type AstNode, getLineNumber, ParseError, parse, walk } from "./ast.ts";
+import { type ESTree, getLineNumber, getName, ParseError, parse, walk } from "./ast.ts";
 import { isInertModule, readExports } from "./dependencies.ts";
 import { findTodos, insertTodoLocations } from "./find-todos.ts";
 import { findUnclosedBrace } from "./find-unclosed-brace.ts";
@@ -154,10 +154,10 @@ export function generateCode(
 }
 
 /** Apart from `try`, the formatter of `console` catches exceptions. Async code does too, but it is rejected. */
-function canCatch(tree: AstNode): boolean {
+function canCatch(tree: ESTree.Program): boolean {
   let isFound = false;
-  walk(tree, ({ type, name }) => {
-    isFound ||= type === "TryStatement" || name === "console";
+  walk(tree, (node) => {
+    isFound ||= node.type === "TryStatement" || getName(node) === "console";
   });
   return isFound;
 }
@@ -184,12 +184,12 @@ function generateCheckedCode(
 
 /** Throws a `ParseError` for the mistakes that an engine rejects, but that an ordinary parse doesn't look for. */
 function checkEarlyErrors(source: string): void {
-  walk(parse(source, { showSemanticErrors: true }), ({ regex, start }) => {
-    const { pattern, flags } = (regex ?? {}) as { pattern?: string; flags?: string };
+  walk(parse(source, { showSemanticErrors: true }), (node) => {
+    if (node.type !== "Literal" || !("regex" in node)) return;
     try {
-      if (pattern !== undefined) new RegExp(pattern, flags);
+      new RegExp(node.regex.pattern, node.regex.flags);
     } catch (error) {
-      throw new ParseError((error as Error).message, getLineNumber(source, start));
+      throw new ParseError((error as Error).message, getLineNumber(source, node.start));
     }
   });
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import MagicString from "magic-string";
 import { expect, test } from "vitest";
 import { projectRoot } from "../course/paths.ts";
-import { type AstNode, getChild, getChildren, isAstNode, parse } from "./ast.ts";
+import { type AstNode, getDeclaredName, getName, isAstNode, isCall, listDeclarators, parse } from "./ast.ts";
 import { generateCode } from "./compile-files.ts";
 import { instrument } from "./transforms/instrument.ts";
 import { stripTypes } from "./transforms/strip-types.ts";
@@ -23,12 +23,9 @@ function readSources(folders: readonly string[], pattern: RegExp): [path: string
 
 /** Returns whether a statement, expression or class member was inserted by `instrument`, or has no effect. */
 function isInserted(node: AstNode): boolean {
-  const call = getChild(node, "expression") ?? node;
-  const variable = getChildren(node, "declarations")[0];
-  const name = getChild(call, "callee") ?? getChild(node, "key") ?? (variable && getChild(variable, "id"));
-  return (
-    node.type === "EmptyStatement" || /^__(enter|iterate|count\d+|privateFields)$/.test(String(name?.name))
-  );
+  if (node.type === "ExpressionStatement") return isInserted(node.expression);
+  const name = isCall(node) ? getName(node.callee) : getDeclaredName(listDeclarators(node)[0]);
+  return node.type === "EmptyStatement" || /^__(enter|iterate|count\d+|privateFields)$/.test(name ?? "");
 }
 
 const layoutFields = new Set(["start", "end", "raw", "shorthand"]);
@@ -39,7 +36,12 @@ function serialize(value: unknown): string {
     return `[${value.filter((item) => !isAstNode(item) || !isInserted(item)).map(serialize)}]`;
   if (typeof value !== "object" || value === null) return String(value);
   if (isAstNode(value) && /^(BlockStatement|EmptyStatement|SequenceExpression)$/.test(value.type)) {
-    const items = [...getChildren(value, "body"), ...getChildren(value, "expressions")];
+    const items =
+      value.type === "BlockStatement"
+        ? value.body
+        : value.type === "SequenceExpression"
+          ? value.expressions
+          : [];
     const kept = items.filter((item) => !isInserted(item));
     return kept.length === 1 ? serialize(kept[0]) : serialize(kept);
   }

@@ -1,7 +1,16 @@
 /* Determines which files of a submission can affect a given set of its exports, so that a result or a tick can be kept. */
 
 import { resolveImportedFile } from "../course/layers.ts";
-import { type AstNode, getChild, getChildren, parse, walk } from "./ast.ts";
+import {
+  type AstNode,
+  type ESTree,
+  getName,
+  hasKey,
+  isClass,
+  type OptionalNode,
+  parse,
+  walk,
+} from "./ast.ts";
 import type { CompiledFile, CompiledSubmission } from "./submission.ts";
 
 const activeExpression = /(Call|New|TaggedTemplate|Assignment|Update|Await|Import|Member)Expression/;
@@ -13,25 +22,27 @@ const activeSyntax = new RegExp(
 );
 
 /** Returns the operands that a node converts or inspects. If one is an object, that can call its methods. */
-function listConvertedOperands(node: AstNode): (AstNode | undefined)[] {
-  if (node.type === "BinaryExpression") return [getChild(node, "left"), getChild(node, "right")];
-  if (node.type === "UnaryExpression") return [getChild(node, "argument")];
-  if (node.type === "TemplateLiteral") return getChildren(node, "expressions");
-  if (node.type === "TSEnumMember") return [getChild(node, "initializer")];
-  return [node.computed ? getChild(node, "key") : undefined, getChild(node, "superClass")];
+function listConvertedOperands(node: AstNode): OptionalNode[] {
+  if (node.type === "BinaryExpression") return [node.left, node.right];
+  if (node.type === "UnaryExpression") return [node.argument];
+  if (node.type === "TemplateLiteral") return node.expressions;
+  if (node.type === "TSEnumMember") return [node.initializer];
+  if (isClass(node)) return [node.superClass];
+  return hasKey(node) && node.computed ? [node.key] : [];
 }
 
 /** The expressions that never yield an object with methods of the submission's. */
 const primitiveSyntax = /^(Literal|TemplateLiteral|(Binary|Unary)Expression)$/;
 
 /** Returns true if loading a module only defines things, so that it can't affect a module that doesn't import it. */
-export function isInertModule(tree: AstNode): boolean {
+export function isInertModule(tree: ESTree.Program): boolean {
   const deferred = new Set<AstNode | undefined>();
   let isInert = true;
   walk(tree, (node, parent) => {
     const isInstanceField = parent?.type === "PropertyDefinition" && !parent.static && parent.value === node;
     if (isInstanceField || deferred.has(parent) || node.type.includes("Function")) deferred.add(node);
-    else if (activeSyntax.test(node.type) || node.operator === "delete") isInert = false;
+    else if (activeSyntax.test(node.type) || (node.type === "UnaryExpression" && node.operator === "delete"))
+      isInert = false;
     else if (listConvertedOperands(node).some((operand) => operand && !primitiveSyntax.test(operand.type)))
       isInert = false;
   });
@@ -89,7 +100,7 @@ export function readExports(indexes: readonly string[]): { [name: string]: strin
   const exports: { [name: string]: string } = {};
   for (const text of indexes) {
     try {
-      for (const statement of getChildren(parse(text), "body")) {
+      for (const statement of parse(text).body) {
         if (statement.type === "ExportNamedDeclaration" && statement.exportKind !== "type")
           readExport(statement, exports);
       }
@@ -100,11 +111,11 @@ export function readExports(indexes: readonly string[]): { [name: string]: strin
   return exports;
 }
 
-function readExport(statement: AstNode, exports: { [name: string]: string }): void {
-  const from = getChild(statement, "source")?.value;
-  if (typeof from !== "string") return;
-  for (const specifier of getChildren(statement, "specifiers")) {
+function readExport(statement: ESTree.ExportNamedDeclaration, exports: { [name: string]: string }): void {
+  const from = statement.source?.value;
+  if (from === undefined) return;
+  for (const specifier of statement.specifiers) {
     if (specifier.exportKind !== "type")
-      exports[String(getChild(specifier, "exported")?.name)] = from.replace(/^\.\//, "");
+      exports[String(getName(specifier.exported))] = from.replace(/^\.\//, "");
   }
 }

@@ -4,49 +4,69 @@ import { resolveImportedFile } from "../course/layers.ts";
 import type { TodoCall } from "../course/rubric.ts";
 import {
   type AstNode,
+  canHaveSource,
+  type ESTree,
   formatIdentifier,
-  getChild,
-  getChildren,
   getDeclaredName,
+  getId,
   getLineNumber,
+  getLiteralValue,
+  getName,
+  getProperty,
+  isClass,
+  isClassMember,
+  isFunction,
+  isPlainKey,
+  isShorthand,
+  isTypeOnly,
+  type OptionalNode,
   parse,
   unwrapExpression,
   walk,
 } from "./ast.ts";
 import { LiveCode } from "./live-code.ts";
 import type { SourceFile } from "./submission.ts";
-import { functionTypes } from "./transforms/instrument.ts";
 
 /** Returns a function that gives the part, such as "05.2", if a node of this module is a call of `todo`. */
-export function createTodoMatcher(tree: AstNode): (node: AstNode | undefined) => string | undefined {
-  const aliases = getChildren(tree, "body")
-    .flatMap((statement) => getChildren(statement, "specifiers"))
-    .filter((specifier) => getChild(specifier, "imported")?.name === "todo");
-  const names = new Set(["todo", ...aliases.map((specifier) => getChild(specifier, "local")?.name)]);
+export function createTodoMatcher(tree: ESTree.Program): (node: AstNode | undefined) => string | undefined {
+  const aliases = tree.body
+    .flatMap((statement) => (statement.type === "ImportDeclaration" ? statement.specifiers : []))
+    .filter((specifier) => specifier.type === "ImportSpecifier" && getName(specifier.imported) === "todo");
+  const names = new Set<string | undefined>(["todo", ...aliases.map(({ local }) => local.name)]);
   return (node) => {
-    const callee = node?.type === "CallExpression" ? unwrapExpression(getChild(node, "callee")) : undefined;
-    if (!node || !callee || !names.has(callee.name ?? getChild(callee, "property")?.name)) return undefined;
-    const argument = unwrapExpression(getChildren(node, "arguments")[0]);
-    const template =
-      argument && (getChildren(argument, "quasis")[0]?.value as { cooked?: string } | undefined);
-    const part = template?.cooked ?? argument?.value;
+    if (node?.type !== "CallExpression") return undefined;
+    const callee = unwrapExpression(node.callee);
+    if (!names.has(getName(getProperty(callee) ?? callee))) return undefined;
+    const argument = unwrapExpression(node.arguments[0]);
+    const part =
+      argument?.type === "TemplateLiteral" ? argument.quasis[0]?.value.cooked : getLiteralValue(argument);
     return typeof part === "string" && /^\d\d\.\d{1,3}$/.test(part) ? part : undefined;
   };
 }
 
+/** Returns the expression that a statement evaluates, returns or throws. */
+export function getStatementValue(node: OptionalNode): AstNode | undefined {
+  if (node?.type === "ExpressionStatement" || node?.type === "TSExportAssignment")
+    return unwrapExpression(node.expression);
+  return node?.type === "ReturnStatement" || node?.type === "ThrowStatement"
+    ? unwrapExpression(node.argument)
+    : undefined;
+}
+
 /** Passes each call of `todo` its own location. An error's stack won't do, since a submission may catch the error. */
-export function insertTodoLocations(code: MagicString, tree: AstNode, path: string): void {
+export function insertTodoLocations(code: MagicString, tree: ESTree.Program, path: string): void {
   const getPart = createTodoMatcher(tree);
   walk(tree, (node) => {
-    if (getPart(node) === undefined) return;
+    if (node.type !== "CallExpression" || getPart(node) === undefined) return;
     const where = `${path}:${getLineNumber(code.original, node.start)}`;
-    const [argument, ...others] = getChildren(node, "arguments") as [AstNode];
+    const [argument, ...others] = node.arguments;
+    if (!argument || others.length > 0) return;
     // Parentheses around the argument aren't in the tree, and would turn the list into a comma expression.
     const isParenthesized = code.original
       .slice(argument.end, node.end - 1)
       .replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, "")
       .includes(")");
-    if (others.length === 0 && !isParenthesized) code.appendLeft(argument.end, `,${JSON.stringify(where)}`);
+    if (!isParenthesized) code.appendLeft(argument.end, `,${JSON.stringify(where)}`);
   });
 }
 
@@ -71,35 +91,30 @@ interface NodeScope {
 }
 
 function enterScope(outer: NodeScope, node: AstNode, parent: AstNode | undefined): NodeScope {
-  const isClass = node.type === "ClassDeclaration" || node.type === "ClassExpression";
-  const name =
-    (isClass || functionTypes.has(node.type)) && (getDeclaredName(node) ?? getDeclaredName(parent));
+  if (!isClass(node) && !isFunction(node)) return outer;
+  const name = getDeclaredName(node) ?? getDeclaredName(parent);
   if (!name) return outer;
   const isTopLevel =
     outer.owner === "" && (node.type.endsWith("Declaration") || parent?.type === "VariableDeclarator");
-  const owner =
-    isTopLevel || name.startsWith("#") || parent?.accessibility === "private" ? name : outer.owner;
-  if (isClass) return { owner, className: name, function: name };
+  const isPrivate = name.startsWith("#") || (isClassMember(parent) && parent.accessibility === "private");
+  const owner = isTopLevel || isPrivate ? name : outer.owner;
+  if (isClass(node)) return { owner, className: name, function: name };
   return {
     owner,
     function: outer.className ? `${outer.className}.${name}` : name,
-    body: getChild(node, "body"),
+    body: node.body ?? undefined,
   };
 }
 
 function buildOutline(text: string): FileOutline {
   const tree = parse(text);
   const getPart = createTodoMatcher(tree);
-  const getValue = (node: AstNode) =>
-    unwrapExpression(getChild(node, "expression") ?? getChild(node, "argument"));
-  const code = new LiveCode(tree, (statement) => getPart(getValue(statement)) !== undefined);
-  const statements = getChildren(tree, "body").filter(
-    (node) => (node.importKind ?? node.exportKind) !== "type",
-  );
+  const code = new LiveCode(tree, (statement) => getPart(getStatementValue(statement)) !== undefined);
+  const statements = tree.body.filter((node) => !isTypeOnly(node));
   const outline: FileOutline = {
     todos: [],
     references: new Map(),
-    imports: statements.flatMap((node) => (getChild(node, "source")?.value as string | undefined) ?? []),
+    imports: statements.filter(canHaveSource).flatMap(({ source }) => source?.value ?? []),
     hasWildcard: statements.some(
       ({ type }) => type === "ExportAllDeclaration" || type === "ExportDefaultDeclaration",
     ),
@@ -117,7 +132,7 @@ function buildOutline(text: string): FileOutline {
     const part = getPart(node);
     if (part === undefined || outline.todos.length === maxTodosPerFile) return;
     const siblings = code.listStatements(body);
-    const position = siblings.findIndex((statement) => getValue(statement) === node);
+    const position = siblings.findIndex((statement) => getStatementValue(statement) === node);
     outline.todos.push({
       part,
       owner,
@@ -137,8 +152,8 @@ const maxNameLength = 100;
 
 /** Declaring or importing a name doesn't use it. Renaming it counts, since references are followed by name. */
 function isUse(node: AstNode, parent: AstNode): boolean {
-  if (parent.type === "ImportSpecifier") return node.name !== getChild(parent, "local")?.name;
-  return parent.id !== node && (parent.key !== node || parent.computed === true || parent.shorthand === true);
+  if (parent.type === "ImportSpecifier") return getName(node) !== parent.local.name;
+  return getId(parent) !== node && (!isPlainKey(node, parent) || isShorthand(parent));
 }
 
 const outlines = new Map<string, FileOutline | undefined>();

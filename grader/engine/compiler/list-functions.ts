@@ -2,15 +2,18 @@ import {
   type AstNode,
   formatIdentifier,
   getBoundNames,
-  getChild,
-  getChildren,
   getDeclaredName,
   getLineNumber,
+  getName,
+  getProperty,
+  isClass,
+  isFunction,
+  isLoop,
+  isPlainKey,
   isVariableReference,
   parse,
   walk,
 } from "./ast.ts";
-import { functionTypes, loopTypes } from "./transforms/instrument.ts";
 
 /** A top-level function or a method. A closure counts as part of the function that contains it. */
 export interface FunctionOutline {
@@ -46,12 +49,11 @@ export function listFunctions(javaScript: string): FunctionOutline[] {
   const nameCounts = new Map<string, number>();
   let end = 0;
   walk(parse(javaScript, { lang: "js" }), (node, parent) => {
-    const isClass = node.type === "ClassDeclaration" || node.type === "ClassExpression";
     classNames.set(
       node,
-      isClass ? `${getDeclaredName(node) ?? getDeclaredName(parent)}.` : (classNames.get(parent) ?? ""),
+      isClass(node) ? `${getDeclaredName(node) ?? getDeclaredName(parent)}.` : (classNames.get(parent) ?? ""),
     );
-    if (!functionTypes.has(node.type) || node.start < end) return;
+    if (!isFunction(node) || node.start < end) return;
     end = node.end;
     const name = getDeclaredName(node) ?? getDeclaredName(parent) ?? "an anonymous function";
     const qualified = classNames.get(node) + name;
@@ -66,7 +68,7 @@ export function listFunctions(javaScript: string): FunctionOutline[] {
       endLine: getLineNumber(javaScript, node.end),
       code: removeLayout(javaScript.slice(node.start, node.end)),
       references: [...new Set(nodes.flatMap((each) => formatIdentifier(each) ?? []))],
-      hasLoop: nodes.some(({ type }) => loopTypes.has(type)),
+      hasLoop: nodes.some(isLoop),
       onlyForwards:
         name !== "onStart" &&
         nodes.some(({ type }) => type === "CallExpression") &&
@@ -82,12 +84,11 @@ function listUnusedVariables(root: AstNode): string[] {
   const declared: string[] = [];
   const used: string[] = [];
   walk(root, (node, parent) => {
-    const patterns =
-      node.type === "VariableDeclarator" ? [getChild(node, "id")] : getChildren(node, "params");
-    declared.push(...patterns.flatMap(getBoundNames));
+    if (node.type === "VariableDeclarator") declared.push(...getBoundNames(node.id));
+    if (isFunction(node)) declared.push(...node.params.flatMap(getBoundNames));
     // The key and the value of a shorthand property are separate nodes.
-    if (isVariableReference(node, parent) && (parent?.key !== node || parent.computed))
-      used.push(String(node.name));
+    if (node.type === "Identifier" && isVariableReference(node, parent) && !isPlainKey(node, parent))
+      used.push(node.name);
   });
   const count = (names: readonly string[], name: string) => names.filter((each) => each === name).length;
   return [...new Set(declared)].filter(
@@ -97,11 +98,9 @@ function listUnusedVariables(root: AstNode): string[] {
 
 /** Returns whether a node can be part of a function that computes nothing, and only hands `ctx` to others. */
 function isForwarding(node: AstNode): boolean {
-  if (node.type === "CallExpression")
-    return getChildren(node, "arguments").some(({ name }) => name === "ctx");
-  if (node.type === "IfStatement") return /^(Binary|Logical|Call)/.test(getChild(node, "test")?.type ?? "");
+  if (node.type === "CallExpression") return node.arguments.some((argument) => getName(argument) === "ctx");
+  if (node.type === "IfStatement") return /^(Binary|Logical|Call)/.test(node.test.type);
   if (node.type !== "BinaryExpression")
-    return !loopTypes.has(node.type) && !/^(Assignment|Update|Object|Array|Unary)Expression$/.test(node.type);
-  const left = getChild(node, "left");
-  return /^(type|timer|from)$/.test(String(left && (getChild(left, "property") ?? left).name));
+    return !isLoop(node) && !/^(Assignment|Update|Object|Array|Unary)Expression$/.test(node.type);
+  return /^(type|timer|from)$/.test(getName(getProperty(node.left) ?? node.left) ?? "");
 }

@@ -1,15 +1,28 @@
 /* Tells the code that can run from the code that can't, as far as the syntax of one file shows. */
 import { hashString } from "#lib/random";
-import { type AstNode, getChild, getChildren, isVariableReference, unwrapExpression, walk } from "./ast.ts";
+import {
+  type AstNode,
+  createTypeGuard,
+  type ESTree,
+  getId,
+  getLiteralValue,
+  getName,
+  hasStatements,
+  isVariableReference,
+  type OptionalNode,
+  unwrapExpression,
+  walk,
+} from "./ast.ts";
 
 /** Returns whether a statement never completes, beyond what its syntax shows. */
 type ExitTest = (statement: AstNode) => boolean;
 
 /** Returns the truth value of a condition that is a constant, or undefined for any other. */
-function evaluateCondition(condition: AstNode | undefined): boolean | undefined {
+function evaluateCondition(condition: OptionalNode): boolean | undefined {
   const node = unwrapExpression(condition);
-  if (node?.type === "Literal") return Boolean(node.value ?? node.regex);
-  const operand = node?.operator === "!" ? evaluateCondition(getChild(node, "argument")) : undefined;
+  if (node?.type === "Literal") return "regex" in node || Boolean(node.value);
+  const operand =
+    node?.type === "UnaryExpression" && node.operator === "!" ? evaluateCondition(node.argument) : undefined;
   return operand === undefined ? undefined : !operand;
 }
 
@@ -21,73 +34,78 @@ function hasBreak(root: AstNode): boolean {
   return isFound;
 }
 
-function alwaysExits(node: AstNode | undefined, isExit: ExitTest): boolean {
+function alwaysExits(node: OptionalNode, isExit: ExitTest): boolean {
   if (!node) return false;
-  if (node.type === "BlockStatement")
-    return getChildren(node, "body").some((item) => alwaysExits(item, isExit));
+  if (node.type === "BlockStatement") return node.body.some((item) => alwaysExits(item, isExit));
   if (node.type === "IfStatement")
-    return ["consequent", "alternate"].every((field) => alwaysExits(getChild(node, field), isExit));
+    return alwaysExits(node.consequent, isExit) && alwaysExits(node.alternate, isExit);
   if (node.type === "TryStatement") {
-    const handler = getChild(node, "handler");
-    return (
-      alwaysExits(getChild(node, "block"), isExit) &&
-      (!handler || alwaysExits(getChild(handler, "body"), isExit))
-    );
+    const { handler } = node;
+    return alwaysExits(node.block, isExit) && (!handler || alwaysExits(handler.body, isExit));
   }
   if (node.type === "SwitchStatement") {
     // Without a `break`, every case either leaves or falls through to the last one.
-    const cases = getChildren(node, "cases");
-    const last = cases.slice(-1).flatMap((item) => getChildren(item, "consequent"));
+    const { cases } = node;
+    const last = cases.at(-1)?.consequent ?? [];
     return (
       cases.some(({ test }) => !test) && last.some((item) => alwaysExits(item, isExit)) && !hasBreak(node)
     );
   }
   if (node.type === "WhileStatement" || node.type === "ForStatement")
-    return (!node.test || evaluateCondition(getChild(node, "test")) === true) && !hasBreak(node);
+    return (!node.test || evaluateCondition(node.test) === true) && !hasBreak(node);
   return /^(Return|Throw|Break|Continue)Statement$/.test(node.type) || isExit(node);
 }
 
-function listDeadChildren(node: AstNode, isExit: ExitTest): (AstNode | undefined)[] {
-  if (/^(IfStatement|ConditionalExpression|WhileStatement)$/.test(node.type)) {
-    const value = evaluateCondition(getChild(node, "test"));
-    const fields = value === undefined ? [] : value ? ["alternate"] : ["consequent", "body"];
-    return fields.map((field) => getChild(node, field));
+function listDeadChildren(node: AstNode, isExit: ExitTest): OptionalNode[] {
+  if (node.type === "IfStatement" || node.type === "ConditionalExpression") {
+    const value = evaluateCondition(node.test);
+    return value === undefined ? [] : [value ? node.alternate : node.consequent];
   }
-  if (node.operator === "&&" || node.operator === "||")
-    return evaluateCondition(getChild(node, "left")) === (node.operator === "||")
-      ? [getChild(node, "right")]
-      : [];
-  const statements = getChildren(node, node.type === "SwitchCase" ? "consequent" : "body");
+  if (node.type === "WhileStatement") return evaluateCondition(node.test) === false ? [node.body] : [];
+  if (node.type === "LogicalExpression" && node.operator !== "??")
+    return evaluateCondition(node.left) === (node.operator === "||") ? [node.right] : [];
+  const statements = node.type === "SwitchCase" ? node.consequent : hasStatements(node) ? node.body : [];
   const exit = statements.findIndex((statement) => alwaysExits(statement, isExit));
   // Function declarations are hoisted.
   return exit < 0 ? [] : statements.slice(exit + 1).filter(({ type }) => type !== "FunctionDeclaration");
 }
 
 /** Returns whether an expression only builds a value from literals and variables. */
-function isPure(expression: AstNode | undefined): boolean {
+function isPure(expression: OptionalNode): boolean {
   const node = unwrapExpression(expression);
-  if (!node || /^(Literal|Identifier)$|FunctionExpression$/.test(node.type)) return true;
-  if (!/^(TemplateLiteral|Property|(Array|Object|Unary|Binary)Expression)$/.test(node.type)) return false;
-  const operands = ["argument", "left", "right", "key", "value"].map((field) => getChild(node, field));
-  const items = ["expressions", "elements", "properties"].flatMap((field) => getChildren(node, field));
-  return [...operands, ...items].every(isPure);
+  if (!node) return true;
+  switch (node.type) {
+    case "TemplateLiteral":
+      return node.expressions.every(isPure);
+    case "ArrayExpression":
+      return node.elements.every(isPure);
+    case "ObjectExpression":
+      return node.properties.every(isPure);
+    case "Property":
+      return isPure(node.key) && isPure(node.value);
+    case "UnaryExpression":
+      return isPure(node.argument);
+    case "BinaryExpression":
+      return isPure(node.left) && isPure(node.right);
+    default:
+      return /^(Literal|Identifier)$|FunctionExpression$/.test(node.type);
+  }
 }
 
 /** Returns whether a statement does nothing, given how often its file mentions each variable. */
 function isIdle(node: AstNode, mentions: ReadonlyMap<unknown, number>): boolean {
-  const isUnused = (declaration: AstNode) => mentions.get(getChild(declaration, "id")?.name) === 1;
+  const isUnused = (declaration: AstNode) => mentions.get(getName(getId(declaration))) === 1;
   switch (node.type) {
     case "ExpressionStatement":
-      return isPure(getChild(node, "expression"));
+      return isPure(node.expression);
     case "VariableDeclaration":
-      return getChildren(node, "declarations").every(
-        (item) => isUnused(item) && isPure(getChild(item, "init")),
-      );
+      return node.declarations.every((item) => isUnused(item) && isPure(item.init));
     case "FunctionDeclaration":
       return isUnused(node);
     case "IfStatement":
+      return evaluateCondition(node.test) === false && !node.alternate;
     case "WhileStatement":
-      return evaluateCondition(getChild(node, "test")) === false && !node.alternate;
+      return evaluateCondition(node.test) === false;
     default:
       return /^(EmptyStatement|DebuggerStatement|TS(Interface|TypeAlias)Declaration)$/.test(node.type);
   }
@@ -96,14 +114,29 @@ function isIdle(node: AstNode, mentions: ReadonlyMap<unknown, number>): boolean 
 /** The syntax that a formatter or a type annotation may add. Stubs also call `todo` both with and without `return`. */
 const incidentalSyntax = /^(TS|Parenthesized|(Block|Expression|Return)Statement$)/;
 
+const hasOperator = createTypeGuard(
+  "UnaryExpression",
+  "UpdateExpression",
+  "BinaryExpression",
+  "LogicalExpression",
+  "AssignmentExpression",
+);
+
+/** Returns the text that stands for a node in a fingerprint. */
+function formatToken(node: AstNode): string {
+  if (hasOperator(node)) return node.operator;
+  if (node.type === "TemplateElement") return node.value.cooked ?? node.type;
+  return String(getName(node) ?? getLiteralValue(node) ?? node.type);
+}
+
 /** A view of a module without its dead code, and without the statements in its functions that have no effect. */
 export class LiveCode {
-  readonly #dead = new Set<AstNode | undefined>();
+  readonly #dead = new Set<OptionalNode>();
   readonly #mentions = new Map<unknown, number>();
 
-  constructor(tree: AstNode, isExit: ExitTest) {
+  constructor(tree: ESTree.Program, isExit: ExitTest) {
     walk(tree, (node, parent) => {
-      if (isVariableReference(node, parent))
+      if (node.type === "Identifier" && isVariableReference(node, parent))
         this.#mentions.set(node.name, (this.#mentions.get(node.name) ?? 0) + 1);
     });
     walk(tree, (node, parent) => {
@@ -120,16 +153,15 @@ export class LiveCode {
 
   /** Returns the statements of a block that would have an effect if they ran. */
   listStatements(block: AstNode): AstNode[] {
-    return getChildren(block, "body").filter((statement) => !isIdle(statement, this.#mentions));
+    return hasStatements(block) ? block.body.filter((statement) => !isIdle(statement, this.#mentions)) : [];
   }
 
   /** Returns a hash of a subtree's live code. */
   fingerprint(root: AstNode): number {
     const tokens: string[] = [];
-    this.walk(root, ({ type, name, operator, value }) => {
-      const text = type === "Literal" ? value : (value as { cooked?: string } | null)?.cooked;
-      if (!incidentalSyntax.test(type) && type !== "TemplateLiteral")
-        tokens.push(String(name ?? operator ?? text ?? type));
+    this.walk(root, (node) => {
+      if (!incidentalSyntax.test(node.type) && node.type !== "TemplateLiteral")
+        tokens.push(formatToken(node));
     });
     return hashString(tokens.join(" "));
   }

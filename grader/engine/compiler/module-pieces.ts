@@ -2,19 +2,29 @@
 import { hashString } from "#lib/random";
 import {
   type AstNode,
+  canHaveSource,
+  type ESTree,
   formatIdentifier,
   getBoundNames,
-  getChild,
-  getChildren,
   getDeclaredName,
+  getId,
+  getImportedName,
+  getLiteralValue,
+  getName,
   isAstNode,
+  isClassMember,
+  isTypeOnly,
   isVariableReference,
+  listDeclarators,
+  type OptionalNode,
   parse,
+  readExportName,
+  unwrapExport,
   unwrapExpression,
   walk,
 } from "./ast.ts";
 import { isInertModule, type LinkedFile } from "./dependencies.ts";
-import { createTodoMatcher } from "./find-todos.ts";
+import { createTodoMatcher, getStatementValue } from "./find-todos.ts";
 import { findRestrictionViolations, type RestrictionOptions } from "./restrictions.ts";
 import type { SourceFile } from "./submission.ts";
 import type { ModuleImport } from "./transforms/rewrite-modules.ts";
@@ -55,7 +65,7 @@ export function splitModule({ file, text, error }: SourceFile, options: Restrict
   try {
     const source = text.replace(/^\uFEFF/, "").replace(/^#!/, "//");
     const tree = parse(source, { showSemanticErrors: true });
-    const statements = getChildren(tree, "body");
+    const statements = tree.body;
     const splitter = new StatementSplitter(file, tree);
     const problem = error ?? findRestrictionViolations(source, tree, options)[0]?.message;
     return {
@@ -70,30 +80,24 @@ export function splitModule({ file, text, error }: SourceFile, options: Restrict
   }
 }
 
-const hasValue = (node: AstNode) => (node.importKind ?? node.exportKind) !== "type";
-
-function readName(node: AstNode, field: string): string | undefined {
-  const child = getChild(node, field);
-  return child && String(child.name ?? child.value);
-}
+const readSource = (statement: AstNode) => (canHaveSource(statement) ? statement.source?.value : undefined);
 
 function readSpecifiers(statement: AstNode): ModuleImport["names"] {
-  if (statement.type === "ExportAllDeclaration") return [["*", readName(statement, "exported") ?? "*"]];
-  return getChildren(statement, "specifiers")
-    .filter(hasValue)
-    .map((specifier) => {
-      const local = readName(specifier, "local") ?? "";
-      if (specifier.type === "ExportSpecifier") return [local, readName(specifier, "exported") ?? ""];
-      return [
-        readName(specifier, "imported") ?? (specifier.type === "ImportDefaultSpecifier" ? "default" : "*"),
-        local,
-      ];
-    });
+  if (!canHaveSource(statement)) return [];
+  if (statement.type === "ExportAllDeclaration")
+    return [["*", statement.exported ? readExportName(statement.exported) : "*"]];
+  return statement.specifiers
+    .filter((specifier) => !isTypeOnly(specifier))
+    .map((specifier) =>
+      specifier.type === "ExportSpecifier"
+        ? [readExportName(specifier.local), readExportName(specifier.exported)]
+        : [getImportedName(specifier), specifier.local.name],
+    );
 }
 
 function readImport(statement: AstNode): ModuleImport | undefined {
-  const from = readName(statement, "source");
-  if (from === undefined || !hasValue(statement)) return undefined;
+  const from = readSource(statement);
+  if (from === undefined || isTypeOnly(statement)) return undefined;
   return { from, names: readSpecifiers(statement), isReexport: statement.type !== "ImportDeclaration" };
 }
 
@@ -101,32 +105,30 @@ class StatementSplitter {
   readonly #file: string;
   readonly #getTodoPart: ReturnType<typeof createTodoMatcher>;
 
-  constructor(file: string, tree: AstNode) {
+  constructor(file: string, tree: ESTree.Program) {
     this.#file = file;
     this.#getTodoPart = createTodoMatcher(tree);
   }
 
   split(statement: AstNode): ModulePiece[] {
-    const node = getChild(statement, "declaration") ?? statement;
-    if (!hasValue(statement) || typeDeclaration.test(node.type)) return [];
+    const node = unwrapExport(statement);
+    if (isTypeOnly(statement) || typeDeclaration.test(node.type)) return [];
     if (/^(Import|Export)/.test(node.type)) return this.#splitSpecifiers(node);
-    const declarators = node.type === "VariableDeclaration" ? getChildren(node, "declarations") : [node];
-    const names = declarators.flatMap((declarator) => getBoundNames(getChild(declarator, "id")));
+    const names = listDeclarators(node).map(getId).flatMap(getBoundNames);
     const exported =
       statement.type === "ExportDefaultDeclaration" ? ["default"] : node === statement ? [] : names;
     const triggers = [...names, ...exported.map(toExportTrigger)];
     const [name = ""] = names;
     if (node.type === "ClassDeclaration") return this.#splitClass(node, name, triggers);
     const runsOnLoad =
-      !/^(Function|Variable)Declaration$/.test(node.type) ||
-      declarators.some(
-        (item) => getChild(item, "id")?.type.endsWith("Pattern") || !isHarmless(getChild(item, "init")),
-      );
+      node.type === "VariableDeclaration"
+        ? node.declarations.some(({ id, init }) => id.type !== "Identifier" || !isHarmless(init))
+        : node.type !== "FunctionDeclaration";
     return [this.#describe(node, { name, triggers, runsOnLoad })];
   }
 
   #splitSpecifiers(statement: AstNode): ModulePiece[] {
-    const from = readName(statement, "source");
+    const from = readSource(statement);
     const isImport = statement.type === "ImportDeclaration";
     return readSpecifiers(statement).map(([inner, outer]) => ({
       file: this.#file,
@@ -140,29 +142,27 @@ class StatementSplitter {
     }));
   }
 
-  #splitClass(node: AstNode, name: string, triggers: readonly string[]): ModulePiece[] {
-    const members = getChildren(getChild(node, "body") as AstNode, "body");
+  #splitClass(node: ESTree.Class, name: string, triggers: readonly string[]): ModulePiece[] {
+    const members = node.body.body;
+    // The members are pieces of their own. The parser has no type for a class without a body.
+    const header = { ...node, body: null } as unknown as AstNode;
     // Static code can reach every member through `this`.
     const runsOnLoad = members.some(
       (member) =>
         member.type === "StaticBlock" ||
-        member.computed ||
-        (member.static && !isHarmless(getChild(member, "value"))),
+        (isClassMember(member) && (member.computed || (member.static && !isHarmless(member.value)))),
     );
     return [
-      this.#describe(
-        { ...node, body: null },
-        {
-          name,
-          triggers,
-          runsOnLoad: runsOnLoad || Boolean(node.superClass),
-          onlyExtends: !runsOnLoad && getChild(node, "superClass")?.type === "Identifier",
-        },
-      ),
+      this.#describe(header, {
+        name,
+        triggers,
+        runsOnLoad: runsOnLoad || Boolean(node.superClass),
+        onlyExtends: !runsOnLoad && node.superClass?.type === "Identifier",
+      }),
       ...members.map((member) => {
         const key = getDeclaredName(member) ?? "";
         // Any other member may be called by the simulator, by a subclass, or under a computed name.
-        const needsMention = key.startsWith("#") && isHarmless(getChild(member, "value"));
+        const needsMention = key.startsWith("#") && isClassMember(member) && isHarmless(member.value);
         return this.#describe(member, {
           name: `${name}.${key}`,
           triggers: needsMention ? [key] : triggers,
@@ -179,13 +179,13 @@ class StatementSplitter {
     const mentions = new Set<string>();
     walk(root, (node, parent) => {
       const isName = node.type === "PrivateIdentifier" || isVariableReference(node, parent) || node === root;
-      const name = isName && node !== root.id && formatIdentifier(node);
+      const name = isName && node !== getId(root) && formatIdentifier(node);
       if (name) mentions.add(name);
     });
-    const isHoisted = /^(FunctionDeclaration|MethodDefinition)$/.test(root.type);
-    const body = isHoisted ? getChild(getChild(root, "value") ?? root, "body") : undefined;
-    const first = body && getChildren(body, "body")[0];
-    const call = first && unwrapExpression(getChild(first, "expression") ?? getChild(first, "argument"));
+    const isHoisted = root.type === "FunctionDeclaration" || root.type === "MethodDefinition";
+    const definition =
+      root.type === "MethodDefinition" ? root.value : root.type === "FunctionDeclaration" ? root : undefined;
+    const call = getStatementValue(definition?.body?.body[0]);
     const isUnwritten = this.#getTodoPart(call) !== undefined;
     return {
       ...role,
@@ -199,22 +199,20 @@ class StatementSplitter {
 }
 
 /** Returns whether an initial value certainly has no effect and doesn't throw. Even reading a variable can throw. */
-function isHarmless(expression: AstNode | undefined): boolean {
+function isHarmless(expression: OptionalNode): boolean {
   const node = unwrapExpression(expression);
-  if (!node || node.name === "undefined" || /^Literal$|FunctionExpression$/.test(node.type)) return true;
+  if (!node || getName(node) === "undefined" || /^Literal$|FunctionExpression$/.test(node.type)) return true;
   switch (node.type) {
     case "UnaryExpression":
-      return typeof getChild(node, "argument")?.value === "number";
+      return typeof getLiteralValue(node.argument) === "number";
     case "ArrayExpression":
-      return getChildren(node, "elements").every(isHarmless);
+      return node.elements.every(isHarmless);
     case "ObjectExpression":
-      return getChildren(node, "properties").every(
-        (item) => item.type === "Property" && !item.computed && isHarmless(getChild(item, "value")),
+      return node.properties.every(
+        (item) => item.type === "Property" && !item.computed && isHarmless(item.value),
       );
     case "NewExpression":
-      return (
-        /^(Map|Set)$/.test(readName(node, "callee") ?? "") && getChildren(node, "arguments").length === 0
-      );
+      return /^(Map|Set)$/.test(getName(node.callee) ?? "") && node.arguments.length === 0;
     default:
       return false;
   }
@@ -234,8 +232,10 @@ function serialize(value: unknown): string {
   if (!node) return JSON.stringify(value);
   if (node.type === "Literal")
     return typeof node.value === "string" ? JSON.stringify(node.value) : String(node.raw);
-  if (node.type === "TemplateElement") return JSON.stringify((node.value as { raw: string }).raw);
+  if (node.type === "TemplateElement") return JSON.stringify(node.value.raw);
   const isEmpty = (field: unknown) => !field || (Array.isArray(field) && field.length === 0);
-  const fields = Object.keys(node).filter((key) => !ignoredFields.has(key) && !isEmpty(node[key]));
+  const fields = (Object.keys(node) as (keyof AstNode)[]).filter(
+    (key) => !ignoredFields.has(key) && !isEmpty(node[key]),
+  );
   return `{${fields.sort().map((key) => `${key}:${serialize(node[key])}`)}}`;
 }

@@ -1,5 +1,17 @@
 import { UsageError } from "#support/usage-error.ts";
-import { type AstNode, getChild, getChildren, getLineNumber, ParseError, parse } from "./ast.ts";
+import {
+  type AstNode,
+  type ESTree,
+  getId,
+  getLineNumber,
+  getName,
+  isClassMember,
+  isTypeOnly,
+  listDeclarators,
+  ParseError,
+  parse,
+  unwrapExport,
+} from "./ast.ts";
 import { listTodoParts } from "./find-todos.ts";
 
 /**
@@ -27,7 +39,7 @@ export function restorePart(text: string, stub: string, part: string): string {
   return formatMissingImports(parse(result), stubProgram) + result;
 }
 
-function parseLearnerFile(text: string): AstNode {
+function parseLearnerFile(text: string): ESTree.Program {
   try {
     return parse(text);
   } catch (error) {
@@ -37,25 +49,30 @@ function parseLearnerFile(text: string): AstNode {
 }
 
 /** Returns the top-level declarations by name. A class is represented by its members, such as "Leader.onTimer". */
-export function listDeclarations(program: AstNode): Map<string, AstNode> {
+export function listDeclarations(program: ESTree.Program): Map<string, AstNode> {
   const declarations = new Map<string, AstNode>();
-  for (const statement of getChildren(program, "body")) {
-    const node = getChild(statement, "declaration") ?? statement;
-    const name = getChild(getChildren(node, "declarations")[0] ?? node, "id")?.name;
-    if (typeof name !== "string") continue;
-    const body = node.type === "ClassDeclaration" && getChild(node, "body");
-    if (!body) declarations.set(name, node);
-    for (const member of body ? getChildren(body, "body") : []) {
-      const key = getChild(member, "key");
-      const mark = key?.type === "PrivateIdentifier" ? "#" : member.kind === "set" ? "set " : "";
-      declarations.set(`${name}.${mark}${key?.name}`, member);
+  for (const statement of program.body) {
+    const node = unwrapExport(statement);
+    const name = getName(getId(listDeclarators(node)[0]));
+    if (name === undefined) continue;
+    if (node.type !== "ClassDeclaration") {
+      declarations.set(name, node);
+      continue;
+    }
+    for (const member of node.body.body) {
+      const key = isClassMember(member) ? member.key : undefined;
+      const isSetter =
+        (member.type === "MethodDefinition" || member.type === "TSAbstractMethodDefinition") &&
+        member.kind === "set";
+      const mark = key?.type === "PrivateIdentifier" ? "#" : isSetter ? "set " : "";
+      declarations.set(`${name}.${mark}${getName(key)}`, member);
     }
   }
   return declarations;
 }
 
 /** Editors remove imports that have become unused, such as that of `todo`, and the restored stubs need them again. */
-function formatMissingImports(program: AstNode, stubProgram: AstNode): string {
+function formatMissingImports(program: ESTree.Program, stubProgram: ESTree.Program): string {
   const declared = new Set([...listDeclarations(program).keys()].map((name) => name.split(".")[0]));
   for (const { name } of listImports(program)) declared.add(name);
   // Unlike `walk`, this also visits type annotations.
@@ -71,17 +88,17 @@ function formatMissingImports(program: AstNode, stubProgram: AstNode): string {
 }
 
 /** Lists the names that a module imports, each with a statement that imports only that name. */
-function listImports(program: AstNode): { name: string; statement: string }[] {
-  return getChildren(program, "body")
-    .filter(({ type }) => type === "ImportDeclaration")
+function listImports(program: ESTree.Program): { name: string; statement: string }[] {
+  return program.body
+    .filter((node) => node.type === "ImportDeclaration")
     .flatMap((node) =>
-      getChildren(node, "specifiers").map((specifier) => {
-        const name = String(getChild(specifier, "local")?.name);
-        const imported = getChild(specifier, "imported")?.name;
+      node.specifiers.map((specifier) => {
+        const { name } = specifier.local;
+        const imported = specifier.type === "ImportSpecifier" && getName(specifier.imported);
         const binding =
           imported === name ? `{ ${name} }` : imported ? `{ ${imported} as ${name} }` : `* as ${name}`;
-        const kind = node.importKind === "type" || specifier.importKind === "type" ? "type " : "";
-        return { name, statement: `import ${kind}${binding} from ${getChild(node, "source")?.raw};` };
+        const kind = isTypeOnly(node) || isTypeOnly(specifier) ? "type " : "";
+        return { name, statement: `import ${kind}${binding} from ${node.source.raw};` };
       }),
     );
 }

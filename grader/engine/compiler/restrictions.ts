@@ -1,10 +1,16 @@
 import { getChapterImports, listChapterImports } from "../course/layers.ts";
 import {
   type AstNode,
-  getChild,
-  getChildren,
+  canHaveSource,
+  type ESTree,
   getDeclaredNames,
   getLineNumber,
+  getLiteralValue,
+  getName,
+  getProperty,
+  hasKey,
+  isFunction,
+  isTypeOnly,
   isVariableReference,
   unwrapExpression,
   walk,
@@ -35,7 +41,7 @@ export interface RestrictionOptions {
  */
 export function findRestrictionViolations(
   text: string,
-  tree: AstNode,
+  tree: ESTree.Program,
   options: RestrictionOptions,
 ): RestrictionViolation[] {
   const violations: RestrictionViolation[] = [];
@@ -53,9 +59,12 @@ export function findRestrictionViolations(
     const unsupported = describeUnsupportedSyntax(node);
     if (unsupported) report(node, unsupported);
     if (node.type !== "Identifier") return;
-    const name = String(node.name);
+    const { name } = node;
     const isVariable = isVariableReference(node, parent);
-    const isProperty = !isVariable && (parent?.property === node || parent?.key === node);
+    const isProperty =
+      !isVariable &&
+      (getProperty(parent) === node ||
+        ((hasKey(parent) || parent?.type === "ImportAttribute") && parent.key === node));
     if (reservedNames.test(name) && !isProperty)
       report(node, `uses ${name}, a name that is reserved for the grader; choose another`);
     if (!isVariable) return;
@@ -79,16 +88,16 @@ function checkImport(
     report(node, "imports dynamically; write an `import` line at the top of the file instead");
     return;
   }
-  if (node.type === "MetaProperty" && getChild(node, "meta")?.name === "import") {
+  if (node.type === "MetaProperty" && node.meta.name === "import") {
     report(node, "uses import.meta, which is not available to a node; remove it");
     return;
   }
-  const from = getChild(node, "source")?.value;
-  if (typeof from !== "string" || !/^(Import|Export)/.test(node.type)) return;
+  if (!canHaveSource(node) || !node.source) return;
+  const from = node.source.value;
   const library = /^#lib\/([a-z]+)$/.exec(from)?.[1];
   const forbidden = Object.entries(getChapterImports(slug).forbiddenLibraries ?? {});
   const [, reason] = forbidden.find(([name]) => name === library) ?? [];
-  if (reason !== undefined && node.importKind !== "type") {
+  if (reason !== undefined && !(node.type === "ImportDeclaration" && isTypeOnly(node))) {
     report(node, `imports "${from}", but ${reason}`);
     return;
   }
@@ -110,17 +119,19 @@ function checkImport(
 }
 
 /** Describes syntax that TypeScript accepts but Node 20 can't run in a module, and says what to write instead. */
-function describeUnsupportedSyntax({ type, kind }: AstNode): string | undefined {
+function describeUnsupportedSyntax(node: AstNode): string | undefined {
+  const { type } = node;
   if (type === "Decorator") return "has a decorator, which Node 20 can't run; call the function directly";
   if (type === "AccessorProperty")
     return "has an `accessor` field, which Node 20 can't run; use a plain field";
-  if (kind === "using") return "has a `using` declaration, which Node 20 can't run; use try and finally";
+  if (type === "VariableDeclaration" && node.kind === "using")
+    return "has a `using` declaration, which Node 20 can't run; use try and finally";
   if (type === "TSExportAssignment") return "uses `export =`; write `export` before each declaration instead";
   return type === "TSExternalModuleReference" ? "uses require; write `import { … } from` instead" : undefined;
 }
 
 function checkAsync(node: AstNode, report: ReportViolation): void {
-  if (node.async === true) {
+  if ((isFunction(node) || node.type === "TSEmptyBodyFunctionExpression") && node.async) {
     report(
       node,
       "has an async function; handlers run to completion, so send a message or set a timer instead",
@@ -177,24 +188,24 @@ function checkBuiltInUse(node: AstNode, declared: ReadonlySet<string>, report: R
       node,
       `changes the built-in ${mutated}, which all nodes share; write a function of your own instead`,
     );
-  const owner = unwrapExpression(getChild(node, node.type === "MemberExpression" ? "object" : "init"));
-  if (owner?.type !== "Identifier" || declared.has(String(owner.name))) return;
+  if (node.type !== "MemberExpression" && node.type !== "VariableDeclarator") return;
+  const owner = unwrapExpression(node.type === "MemberExpression" ? node.object : node.init);
+  if (owner?.type !== "Identifier" || declared.has(owner.name)) return;
   for (const member of listAccessedMembers(node)) {
-    const advice = getMemberAdvice(String(owner.name), member);
+    const advice = getMemberAdvice(owner.name, member);
     if (advice) report(node, `uses ${owner.name}.${member}; ${advice}`);
   }
 }
 
 /** Returns `b` for `a.b`, `a["b"]` and `const { b } = a`. */
-function listAccessedMembers(node: AstNode): string[] {
-  const keys =
-    node.type === "MemberExpression"
-      ? [[node, getChild(node, "property")] as const]
-      : getChildren(getChild(node, "id") ?? node, "properties").map(
-          (item) => [item, getChild(item, "key")] as const,
-        );
-  return keys.flatMap(([{ computed }, key]) => {
-    const name = key?.type === "Literal" || computed ? key?.value : key?.name;
+function listAccessedMembers(node: ESTree.MemberExpression | ESTree.VariableDeclarator): string[] {
+  const readKey = (key: AstNode, isComputed: boolean) => {
+    const name = key.type === "Literal" || isComputed ? getLiteralValue(key) : getName(key);
     return typeof name === "string" ? [name] : [];
-  });
+  };
+  if (node.type === "MemberExpression") return readKey(node.property, node.computed);
+  if (node.id.type !== "ObjectPattern") return [];
+  return node.id.properties.flatMap((item) =>
+    item.type === "Property" ? readKey(item.key, item.computed) : [],
+  );
 }

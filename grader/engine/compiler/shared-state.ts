@@ -1,10 +1,14 @@
 import {
   type AstNode,
+  type ESTree,
   getBoundNames,
-  getChild,
-  getChildren,
   getDeclaredNames,
+  getId,
+  getName,
   getPropertyName,
+  isFunction,
+  type OptionalNode,
+  unwrapExport,
   unwrapExpression,
   walk,
 } from "./ast.ts";
@@ -13,7 +17,7 @@ import {
 export type ReportViolation = (node: AstNode, message: string) => void;
 
 /** Returns advice on where to move module-level state. A field is only suggested if the file seems to define a node. */
-function getSharedStateAdvice(tree: AstNode): string {
+function getSharedStateAdvice(tree: ESTree.Program): string {
   let hasNode = false;
   walk(tree, (node) => {
     hasNode ||= /^Class/.test(node.type) || (node.type === "Identifier" && node.name === "ctx");
@@ -26,7 +30,7 @@ function getSharedStateAdvice(tree: AstNode): string {
 }
 
 /** Reports mutable module-level state, which would survive crashes and be visible to every node. */
-export function checkSharedState(tree: AstNode, report: ReportViolation): void {
+export function checkSharedState(tree: ESTree.Program, report: ReportViolation): void {
   const advice = getSharedStateAdvice(tree);
   const constants = new Set<string>();
   const functions = findFunctions(tree);
@@ -39,13 +43,13 @@ export function checkSharedState(tree: AstNode, report: ReportViolation): void {
   });
   for (const declaration of listModuleStatements(tree)) {
     if (declaration.type === "VariableDeclaration" && declaration.declare !== true) {
-      for (const variable of getChildren(declaration, "declarations")) {
-        const names = getBoundNames(getChild(variable, "id"));
+      for (const variable of declaration.declarations) {
+        const names = getBoundNames(variable.id);
         if (declaration.kind !== "const") {
           report(variable, `keeps ${names.join(", ")} in a module variable; ${advice}`);
           continue;
         }
-        const mutableValue = describeMutableValue(getChild(variable, "init"));
+        const mutableValue = describeMutableValue(variable.init);
         // Allow lookup tables that are filled at load time. Later mutations are reported below.
         const isTable = names.some((name) => filledAtLoad.has(name));
         if (mutableValue && !isTable)
@@ -54,12 +58,12 @@ export function checkSharedState(tree: AstNode, report: ReportViolation): void {
       }
     }
     if (/^(Function|Class|TSEnum|TSModule)Declaration$/.test(declaration.type)) {
-      for (const name of getBoundNames(getChild(declaration, "id"))) constants.add(name);
+      for (const name of getBoundNames(getId(declaration))) constants.add(name);
     }
   }
   walk(tree, (node) => {
     if (node.type === "PropertyDefinition" && node.static === true) {
-      const mutableValue = describeMutableValue(getChild(node, "value"));
+      const mutableValue = describeMutableValue(node.value);
       if (node.readonly !== true || mutableValue) report(node, `keeps state in a static field; ${advice}`);
     }
     const mutated = getMutatedVariable(node);
@@ -70,19 +74,19 @@ export function checkSharedState(tree: AstNode, report: ReportViolation): void {
 }
 
 /** Returns the top-level statements, including those of namespaces, without their `export` keywords. */
-function listModuleStatements(block: AstNode): AstNode[] {
-  return getChildren(block, "body").flatMap((statement) => {
-    const declaration = getChild(statement, "declaration") ?? statement;
+function listModuleStatements(block: ESTree.Program | ESTree.TSModuleBlock): AstNode[] {
+  return block.body.flatMap((statement) => {
+    const declaration = unwrapExport(statement);
     const isNamespace = declaration.type === "TSModuleDeclaration" && declaration.declare !== true;
-    const body = isNamespace ? getChild(declaration, "body") : undefined;
+    const body = isNamespace ? declaration.body : undefined;
     return [declaration, ...(body ? listModuleStatements(body) : [])];
   });
 }
 
-function findFunctions(tree: AstNode): AstNode[] {
+function findFunctions(tree: ESTree.Program): AstNode[] {
   const found: AstNode[] = [];
   walk(tree, (node) => {
-    if (/^(ArrowFunctionExpression|Function(Declaration|Expression))$/.test(node.type)) found.push(node);
+    if (isFunction(node)) found.push(node);
   });
   return found;
 }
@@ -91,19 +95,17 @@ function findFunctions(tree: AstNode): AstNode[] {
  * Describes an initializer that is evidently meant to be mutated, such as "a Map" or "an empty array". Returns
  * undefined for anything else, including non-empty literals.
  */
-function describeMutableValue(init: AstNode | undefined): string | undefined {
+function describeMutableValue(init: OptionalNode): string | undefined {
   const value = unwrapExpression(init);
   if (value?.type === "NewExpression") {
-    const callee = getChild(value, "callee");
-    const name = callee?.type === "Identifier" ? String(callee.name) : "class";
+    const name = getName(value.callee) ?? "class";
     return name === "RegExp" || name.endsWith("Error")
       ? undefined
       : `${/^[AEIOU]/.test(name) ? "an" : "a"} ${name}`;
   }
-  if (value?.type === "ArrayExpression" && getChildren(value, "elements").length === 0)
+  if (value?.type === "ArrayExpression" && value.elements.every((item) => item === null))
     return "an empty array";
-  if (value?.type === "ObjectExpression" && getChildren(value, "properties").length === 0)
-    return "an empty object";
+  if (value?.type === "ObjectExpression" && value.properties.length === 0) return "an empty object";
   return undefined;
 }
 
@@ -113,22 +115,23 @@ const mutatingMethods = new Set(
 
 /** Returns the variable whose contents an AST node mutates: `table` for `table.a[1] = 2`. */
 export function getMutatedVariable(node: AstNode): string | undefined {
-  if (node.type === "AssignmentExpression") return getRootVariable(getChild(node, "left"));
-  if (node.type === "UpdateExpression") return getRootVariable(getChild(node, "argument"));
-  if (node.type === "UnaryExpression" && node.operator === "delete")
-    return getRootVariable(getChild(node, "argument"));
+  if (node.type === "AssignmentExpression") return getRootVariable(node.left);
+  if (node.type === "UpdateExpression") return getRootVariable(node.argument);
+  if (node.type === "UnaryExpression" && node.operator === "delete") return getRootVariable(node.argument);
   if (node.type !== "CallExpression") return undefined;
-  const callee = unwrapExpression(getChild(node, "callee"));
+  const callee = unwrapExpression(node.callee);
   if (callee?.type !== "MemberExpression") return undefined;
   // `Reflect.set` changes its argument, and not `Reflect`.
-  if (mutatingMethods.has(getPropertyName(callee) ?? "") && getChild(callee, "object")?.name !== "Reflect")
+  if (mutatingMethods.has(getPropertyName(callee) ?? "") && getName(callee.object) !== "Reflect")
     return getRootVariable(callee);
-  const target = unwrapExpression(getChildren(node, "arguments")[0]);
+  const target = unwrapExpression(node.arguments[0]);
   const isAssign =
-    getChild(callee, "object")?.name === "Object" && /^(assign|define)/.test(getPropertyName(callee) ?? "");
+    getName(callee.object) === "Object" && /^(assign|define)/.test(getPropertyName(callee) ?? "");
   if (!isAssign) return undefined;
-  if (target?.type === "Identifier") return String(target.name);
-  return target && getPropertyName(target) === "prototype" ? getRootVariable(target) : undefined;
+  if (target?.type === "Identifier") return target.name;
+  return target?.type === "MemberExpression" && getPropertyName(target) === "prototype"
+    ? getRootVariable(target)
+    : undefined;
 }
 
 /**
@@ -138,12 +141,12 @@ export function getMutatedVariable(node: AstNode): string | undefined {
 function getRootVariable(target: AstNode | undefined): string | undefined {
   let node = unwrapExpression(target);
   if (node?.type !== "MemberExpression") return undefined;
-  while (node?.type === "MemberExpression") node = unwrapExpression(getChild(node, "object"));
-  return node?.type === "Identifier" ? String(node.name) : undefined;
+  while (node?.type === "MemberExpression") node = unwrapExpression(node.object);
+  return node?.type === "Identifier" ? node.name : undefined;
 }
 
 /** Returns whether a name is declared more than once. Without scope analysis, its uses are then ambiguous. */
-function isShadowed(tree: AstNode, name: string): boolean {
+function isShadowed(tree: ESTree.Program, name: string): boolean {
   let count = 0;
   walk(tree, (node) => {
     if (getDeclaredNames(node).includes(name)) count++;

@@ -1,5 +1,18 @@
 /* Divides a stub or a solution file into declarations that keep their comments and layout, so that the two can be spliced. */
-import { type AstNode, getChild, getChildren, getDeclaredName, parse, walk } from "../compiler/ast.ts";
+import {
+  type AstNode,
+  canHaveSource,
+  type ESTree,
+  getDeclaredName,
+  isClassMember,
+  isFunction,
+  isLoop,
+  isLoopInitializer,
+  listDeclarators,
+  parse,
+  unwrapExport,
+  walk,
+} from "../compiler/ast.ts";
 import { createTodoMatcher } from "../compiler/find-todos.ts";
 
 /** A top-level statement or a member of a class. */
@@ -31,16 +44,20 @@ export interface OutlineStatement {
 export function outlineSource(source: string): OutlineItem[] {
   const program = parse(source);
   const getTodoPart = createTodoMatcher(program);
-  const listItems = (container: AstNode, start: number, className?: string): OutlineItem[] => {
+  const listItems = (
+    container: ESTree.Program | ESTree.ClassBody,
+    start: number,
+    className?: string,
+  ): OutlineItem[] => {
     let position = start;
-    return getChildren(container, "body").map((node) => {
-      const declaration = getChild(node, "declaration") ?? node;
-      const named = getChildren(declaration, "declarations")[0] ?? declaration;
-      const name = String(
-        getDeclaredName(named) ?? getChild(node, "source")?.raw ?? source.slice(node.start, node.end),
-      );
-      const value = getChild(named, "init") ?? getChild(named, "value") ?? named;
-      const classBody = value.type === "ClassDeclaration" ? getChild(value, "body") : undefined;
+    return container.body.map((node) => {
+      const declaration = unwrapExport(node);
+      const [named = declaration] = listDeclarators(declaration);
+      const from = canHaveSource(node) ? node.source?.raw : undefined;
+      const name = getDeclaredName(named) ?? from ?? source.slice(node.start, node.end);
+      const value =
+        (named.type === "VariableDeclarator" && named.init) || (isClassMember(named) && named.value) || named;
+      const classBody = value.type === "ClassDeclaration" ? value.body : undefined;
       const prefix = source.slice(position, node.start);
       position = node.end + (/^ *\/\/.*/.exec(source.slice(node.end))?.[0].length ?? 0);
       const todoParts: string[] = [];
@@ -52,18 +69,22 @@ export function outlineSource(source: string): OutlineItem[] {
           if (
             parent &&
             /(Statement|VariableDeclaration)$/.test(inner.type) &&
-            parent.left !== inner &&
-            parent.init !== inner
+            !isLoopInitializer(inner, parent)
           )
             statements.push({ node: inner, parent, text: source.slice(inner.start, inner.end) });
         });
       const text = source.slice(node.start, classBody ? classBody.start + 1 : position);
       const members = classBody && listItems(classBody, classBody.start + 1, name);
-      const body = value.type.includes("Function") ? getChild(value, "body") : undefined;
+      const body = (isFunction(value) && value.body) || undefined;
       return { name, className, node, prefix, text, members, body, todoParts, statements };
     });
   };
   return listItems(program, 0);
+}
+
+/** Returns whether a statement directly inside this node is its body, and so can't just be left out. */
+function needsBody(node: AstNode): boolean {
+  return isLoop(node) || isFunction(node) || /^((If|Labeled|With)Statement|CatchClause)$/.test(node.type);
 }
 
 /** Returns an item's text without the statements that some part has yet to write. A final `return` becomes that part's `todo`. */
@@ -81,8 +102,9 @@ export function removeStatements(
     result += item.text.slice(position, start);
     position = node.end - item.node.start;
     position += /^ *\/\/.*/.exec(item.text.slice(position))?.[0].length ?? 0;
-    if (parent.alternate === node) result = result.replace(/\s*else\s*$/, "");
-    else if (parent.body === node || parent.consequent === node) result = `${result.trimEnd()} {}`;
+    if (parent.type === "IfStatement" && parent.alternate === node)
+      result = result.replace(/\s*else\s*$/, "");
+    else if (needsBody(parent)) result = `${result.trimEnd()} {}`;
     else result = result.replace(/(\n *\/\/.*)*\n *$/, "");
     if (parent === item.body && node.type === "ReturnStatement")
       result += `\n${item.className ? "    " : "  "}return todo("${part}");`;
@@ -98,8 +120,8 @@ export function listMentions(code: string): string[] {
 /** Returns the names that an import statement binds, each with its text, such as "type Node". */
 export function listBindings({ node, text }: OutlineItem): { name: string; text: string }[] {
   if (node.type !== "ImportDeclaration") return [];
-  return getChildren(node, "specifiers").map((specifier) => ({
-    name: String(getChild(specifier, "local")?.name),
+  return node.specifiers.map((specifier) => ({
+    name: specifier.local.name,
     text:
       (node.importKind === "type" ? "type " : "") +
       text.slice(specifier.start - node.start, specifier.end - node.start),

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
-import { type AstNode, getChild, getChildren, getLineNumber, tryParse } from "../compiler/ast.ts";
+import { type AstNode, getLineNumber, type OptionalNode, tryParse } from "../compiler/ast.ts";
 import { listDeclarations } from "../compiler/restore-part.ts";
 import { suitePath } from "../course/paths.ts";
 import { createAuthoringError } from "./authoring-error.ts";
@@ -33,20 +33,19 @@ export function readStepPlans(root: string, slug: string): StepPlans {
   const path = suitePath(root, slug, stepPlansFile);
   if (!existsSync(path)) return {};
   const text = readTextFile(path);
-  const evaluate = (node: AstNode | undefined): unknown => {
+  const evaluate = (node: OptionalNode): unknown => {
     if (node?.type === "Literal") return node.value;
-    if (node?.type === "ArrayExpression") return getChildren(node, "elements").map(evaluate);
-    if (node?.type === "ObjectExpression")
-      return Object.fromEntries(getChildren(node, "properties").map(toEntry));
+    if (node?.type === "ArrayExpression") return node.elements.filter((item) => item !== null).map(evaluate);
+    if (node?.type === "ObjectExpression") return Object.fromEntries(node.properties.map(toEntry));
     throw createAuthoringError(
       `${displayPath(path)}:${getLineNumber(text, node?.start ?? 0)}`,
       'Expected literals, with only step numbers under each file, as in: stepPlans = { "20.1": { "a.ts": { 1: ["*"], 2: [/sync/] } } };',
     );
   };
   const toEntry = (property: AstNode) =>
-    ["key", "value"].map((field) => evaluate(getChild(property, field) ?? property));
+    (property.type === "Property" ? [property.key, property.value] : [property]).map(evaluate);
   const program = tryParse(text);
   const statement = program && listDeclarations(program).get("stepPlans");
-  const [declarator] = statement ? getChildren(statement, "declarations") : [];
-  return evaluate(declarator && getChild(declarator, "init")) as StepPlans;
+  const [declarator] = statement?.type === "VariableDeclaration" ? statement.declarations : [];
+  return evaluate(declarator?.init) as StepPlans;
 }

@@ -3,7 +3,7 @@ import { basename, join } from "node:path";
 import { displayPath, isFolder } from "#support/files.ts";
 import { replaceFile } from "#support/move-file.mjs";
 import { UsageError } from "#support/usage-error.ts";
-import { getChildren, parse } from "../compiler/ast.ts";
+import { parse } from "../compiler/ast.ts";
 import { findFile, listOverlayFiles, type Overlay } from "../compiler/overlay.ts";
 import { folders, solutionPath, statePath, suitePath } from "../course/paths.ts";
 import { createAuthoringError, mapCollectingErrors } from "./authoring-error.ts";
@@ -146,9 +146,7 @@ function readAlternativeSolution(root: string, slug: string, name: string): Vari
 
 /** Returns whether a module consists only of statements such as `export { a } from "./a.ts"`. */
 function hasOnlyReExports(text: string): boolean {
-  return getChildren(parse(text), "body").every(
-    ({ type, source }) => type === "ExportNamedDeclaration" && source,
-  );
+  return parse(text).body.every((node) => node.type === "ExportNamedDeclaration" && node.source);
 }
 
 /**

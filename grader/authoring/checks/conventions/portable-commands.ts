@@ -3,7 +3,7 @@
  * shells alike. It sees only literal text, so code that puts a path into a command should use `formatCommand`.
  */
 
-import { type AstNode, getChild, getChildren } from "#engine/compiler/ast.ts";
+import { type AstNode, type ESTree, getLiteralValue } from "#engine/compiler/ast.ts";
 import { npmOwnedFlags } from "#engine/course/format-command.ts";
 
 type Rule = readonly [pattern: RegExp, advice: string];
@@ -67,18 +67,14 @@ export function checkStringCommands(node: AstNode, parent: AstNode | undefined):
   return text.includes("np") ? checkCommands(text)[0] : undefined;
 }
 
-function isConcatenation(node: AstNode): boolean {
+function isConcatenation(node: AstNode): node is ESTree.BinaryExpression & { operator: "+" } {
   return node.type === "BinaryExpression" && node.operator === "+";
 }
 
 /** Returns the text that a node spells out, with an X for each value that is known only at run time. */
-function readLiteralText(node: AstNode | undefined): string {
-  if (node?.type === "TemplateLiteral") {
-    return getChildren(node, "quasis")
-      .map(({ value }) => (value as { cooked: string }).cooked)
-      .join("X");
-  }
-  if (node && isConcatenation(node))
-    return readLiteralText(getChild(node, "left")) + readLiteralText(getChild(node, "right"));
-  return typeof node?.value === "string" ? node.value : "X";
+function readLiteralText(node: AstNode): string {
+  if (node.type === "TemplateLiteral") return node.quasis.map(({ value }) => value.cooked).join("X");
+  if (isConcatenation(node)) return readLiteralText(node.left) + readLiteralText(node.right);
+  const value = node.type === "JSXText" ? node.value : getLiteralValue(node);
+  return typeof value === "string" ? value : "X";
 }

@@ -1,10 +1,13 @@
 import { parseAst } from "rolldown/parseAst";
 import {
   type AstNode,
-  getChild,
-  getChildren,
+  canHaveSource,
+  createTypeGuard,
+  type ESTree,
   getLineNumber,
   isAstNode,
+  isTypeOnly,
+  readExportName,
   unwrapExpression,
 } from "#engine/compiler/ast.ts";
 import { listFiles } from "#engine/course/list-files.ts";
@@ -31,7 +34,7 @@ export interface ModuleSummary {
 /** A parsed file. All checks share it, so that each file is parsed only once. */
 export interface ParsedSource extends ModuleSummary {
   readonly text: string;
-  readonly tree: AstNode;
+  readonly tree: ESTree.Program;
 }
 
 /** Lists the project's TypeScript and JavaScript files, except for the scaffold's template and the runner's fixture. */
@@ -52,7 +55,7 @@ export function isTestFile(path: string): boolean {
 /** Parses a file and collects its imports and exported types. */
 export function parseSource(path: string, text: string): ParsedSource {
   const lang = path.endsWith(".tsx") ? "tsx" : /\.d\.m?ts$/.test(path) ? "dts" : "ts";
-  const tree = parseAst(text, { lang }, path) as unknown as AstNode;
+  const tree = parseAst(text, { lang }, path);
   return { path, text, tree, imports: findImports(text, tree), exportedTypes: findExportedTypes(tree) };
 }
 
@@ -64,7 +67,7 @@ export function visitNodes(
 ): void {
   visit(node, parent);
   for (const field in node) {
-    const value = node[field];
+    const value: unknown = node[field as keyof AstNode];
     if (typeof value !== "object") continue;
     if (Array.isArray(value)) {
       for (const child of value) if (isAstNode(child)) visitNodes(child, visit, node);
@@ -74,41 +77,33 @@ export function visitNodes(
   }
 }
 
-function findImports(text: string, tree: AstNode): SourceImport[] {
+function findImports(text: string, tree: ESTree.Program): SourceImport[] {
   const imports: SourceImport[] = [];
   visitNodes(tree, (node) => {
-    // Imports, re-exports, `import()` calls and `import()` types all keep their specifier in `source`.
-    const specifier = readSpecifier(unwrapExpression(getChild(node, "source")));
+    if (!canHaveSource(node) && node.type !== "ImportExpression" && node.type !== "TSImportType") return;
+    const specifier = readSpecifier(unwrapExpression(node.source));
     if (specifier === undefined) return;
-    const isTypeOnly =
-      node.type === "TSImportType" || node.importKind === "type" || node.exportKind === "type";
-    imports.push({ specifier, line: getLineNumber(text, node.start), isTypeOnly });
+    const line = getLineNumber(text, node.start);
+    imports.push({ specifier, line, isTypeOnly: node.type === "TSImportType" || isTypeOnly(node) });
   });
   return imports;
 }
 
 function readSpecifier(source: AstNode | undefined): string | undefined {
-  if (source?.type !== "TemplateLiteral") return typeof source?.value === "string" ? source.value : undefined;
-  return getChildren(source, "quasis")
-    .map(({ value }) => (value as { cooked: string }).cooked)
-    .join("*");
+  if (source?.type === "TemplateLiteral") return source.quasis.map(({ value }) => value.cooked).join("*");
+  return source?.type === "Literal" && typeof source.value === "string" ? source.value : undefined;
 }
 
-const typeDeclarations = new Set(["ClassDeclaration", "TSInterfaceDeclaration", "TSTypeAliasDeclaration"]);
+const declaresType = createTypeGuard("ClassDeclaration", "TSInterfaceDeclaration", "TSTypeAliasDeclaration");
 
-function findExportedTypes(tree: AstNode): string[] {
-  const readName = (node: AstNode, field: string) => String(getChild(node, field)?.name);
-  const statements = getChildren(tree, "body");
-  const localTypes = statements
-    .filter(({ type }) => typeDeclarations.has(type))
-    .map((declaration) => readName(declaration, "id"));
-  return statements
-    .filter(({ type, source }) => type === "ExportNamedDeclaration" && !source)
-    .flatMap((statement) => {
-      const declaration = getChild(statement, "declaration");
-      if (declaration) return typeDeclarations.has(declaration.type) ? [readName(declaration, "id")] : [];
-      return getChildren(statement, "specifiers")
-        .filter((specifier) => localTypes.includes(readName(specifier, "local")))
-        .map((specifier) => readName(specifier, "exported"));
-    });
+function findExportedTypes(tree: ESTree.Program): string[] {
+  const listTypes = (node: AstNode) => (declaresType(node) && node.id ? [node.id.name] : []);
+  const localTypes = tree.body.flatMap(listTypes);
+  return tree.body.flatMap((statement) => {
+    if (statement.type !== "ExportNamedDeclaration" || statement.source) return [];
+    if (statement.declaration) return listTypes(statement.declaration);
+    return statement.specifiers
+      .filter(({ local }) => localTypes.includes(readExportName(local)))
+      .map(({ exported }) => readExportName(exported));
+  });
 }

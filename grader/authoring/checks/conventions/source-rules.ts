@@ -3,9 +3,14 @@
 import { homedir } from "node:os";
 import {
   type AstNode,
-  getChild,
-  getChildren,
+  type ESTree,
+  getImportedName,
   getLineNumber,
+  getLiteralValue,
+  getName,
+  getProperty,
+  isFunction,
+  type OptionalNode,
   unwrapExpression,
 } from "#engine/compiler/ast.ts";
 import { projectRoot } from "#engine/course/paths.ts";
@@ -102,7 +107,7 @@ function checkFileLength(path: string, text: string): string[] {
 }
 
 /** Reports long lines, which the formatter leaves in strings, comments and regular expressions. */
-function checkLineLengths(path: string, text: string, tree: AstNode): string[] {
+function checkLineLengths(path: string, text: string, tree: ESTree.Program): string[] {
   return text
     .split(/\r?\n/)
     .flatMap((line, i) =>
@@ -115,12 +120,11 @@ function checkLineLengths(path: string, text: string, tree: AstNode): string[] {
 }
 
 /** Returns whether a line is inside an inline snapshot. Vitest writes those lines, and they can't be broken. */
-function isSnapshotRow(text: string, tree: AstNode, line: number): boolean {
+function isSnapshotRow(text: string, tree: ESTree.Program, line: number): boolean {
   let isRow = false;
   visitNodes(tree, (node, parent) => {
     if (node.type !== "TemplateLiteral" || parent?.type !== "CallExpression") return;
-    const callee = getChild(parent, "callee");
-    if (!callee || !String(getChild(callee, "property")?.name).endsWith("InlineSnapshot")) return;
+    if (!getName(getProperty(parent.callee))?.endsWith("InlineSnapshot")) return;
     isRow ||= getLineNumber(text, node.start) < line && line < getLineNumber(text, node.end);
   });
   return isRow;
@@ -129,18 +133,18 @@ function isSnapshotRow(text: string, tree: AstNode, line: number): boolean {
 /** Reports `[a, b] = [x, y]`, whether it declares or assigns, unless it only swaps its targets. */
 function checkPackedTuple(text: string, node: AstNode): string | undefined {
   if (node.type !== "VariableDeclarator" && node.type !== "AssignmentExpression") return undefined;
-  const targets = getChild(node, "id") ?? getChild(node, "left");
-  const values = unwrapExpression(getChild(node, "init") ?? getChild(node, "right"));
-  if (targets?.type !== "ArrayPattern" || values?.type !== "ArrayExpression") return undefined;
+  const targets = node.type === "VariableDeclarator" ? node.id : node.left;
+  const values = unwrapExpression(node.type === "VariableDeclarator" ? node.init : node.right);
+  if (targets.type !== "ArrayPattern" || values?.type !== "ArrayExpression") return undefined;
   // With a spread, the array is a real list, whose length isn't known.
-  if (getChildren(values, "elements").some(({ type }) => type === "SpreadElement")) return undefined;
-  const listElements = (tuple: AstNode) =>
-    getChildren(tuple, "elements")
-      .map((element) => unwrapExpression(element) ?? element)
+  if (values.elements.some((item) => item?.type === "SpreadElement")) return undefined;
+  const listElements = (elements: readonly OptionalNode[]) =>
+    elements
+      .flatMap((element) => unwrapExpression(element) ?? [])
       .map(({ start, end }) => text.slice(start, end))
       .sort()
       .join();
-  const isSwap = listElements(targets) === listElements(values);
+  const isSwap = listElements(targets.elements) === listElements(values.elements);
   return isSwap ? undefined : "packs assignments into a tuple; give each its own statement";
 }
 
@@ -150,9 +154,9 @@ const browserModule = /^playwright-core$|\/(chromium|test-browser|test-server)\.
 /** Reports `expect(await …)`, which fails whenever the page is a moment behind the test. */
 function checkSingleRead(text: string, node: AstNode): string | undefined {
   if (node.type !== "CallExpression") return undefined;
-  const callee = getChild(node, "callee");
-  const [value] = getChildren(node, "arguments");
-  if (!callee || !value || !/^expect(\.soft)?$/.test(text.slice(callee.start, callee.end))) return undefined;
+  const { callee } = node;
+  const [value] = node.arguments;
+  if (!value || !/^expect(\.soft)?$/.test(text.slice(callee.start, callee.end))) return undefined;
   let isAwaited = false;
   visitNodes(value, ({ type }) => {
     isAwaited ||= type === "AwaitExpression";
@@ -176,7 +180,8 @@ const chapterSpecificPaths = [
 
 /** Reports a string that has a chapter's slug or is a part's ID, and a comparison with a chapter's number. */
 function checkChapterName(path: string, node: AstNode, parent: AstNode | undefined): string | undefined {
-  const text = node.type === "TemplateElement" ? (node.value as { raw: string }).raw : node.value;
+  if (node.type !== "TemplateElement" && node.type !== "Literal" && node.type !== "JSXText") return undefined;
+  const text = node.type === "TemplateElement" ? node.value.raw : node.value;
   if (typeof text !== "string") return undefined;
   const isCompared = /^(BinaryExpression|CallExpression|Property|SwitchCase)$/.test(parent?.type ?? "");
   const isName =
@@ -195,7 +200,7 @@ function checkSyntax(path: string, node: AstNode): string | undefined {
   if (node.type === "ExportDefaultDeclaration" && !/(rubric|\.config)\.ts$/.test(path)) {
     return "has a default export, which only rubrics and configuration files may have";
   }
-  const imported = node.type === "ImportSpecifier" ? String(getChild(node, "imported")?.name) : "";
+  const imported = node.type === "ImportSpecifier" ? getImportedName(node) : "";
   if (baseSeedReaders.has(imported) && /^grader\/suites\/[^/]+\/scenarios\b/.test(path)) {
     return `imports ${imported}, which reads the base seed; a scenario's replay string has only its run's seed`;
   }
@@ -216,8 +221,8 @@ const localeMethods = new Set(
 
 function checkDeterminism(node: AstNode, parent: AstNode | undefined): string | undefined {
   if (node.type === "MemberExpression" && node.computed !== true) {
-    const name = String(getChild(node, "property")?.name);
-    if (getChild(node, "object")?.name === "Math" && nondeterministicMath.has(name)) {
+    const { name } = node.property;
+    if (getName(node.object) === "Math" && nondeterministicMath.has(name)) {
       return `uses Math.${name}, whose result isn't reproducible across engines`;
     }
     if (localeMethods.has(name)) return `uses ${name}, which depends on the machine's locale`;
@@ -239,20 +244,13 @@ function isPropertyOrInstanceCheck(node: AstNode, parent: AstNode | undefined): 
 }
 
 /** Returns whether all engines agree on a power: either the base is 2, or both operands are integer literals. */
-function isExactPower(power: AstNode): boolean {
-  const isInteger = (node: AstNode | undefined) => Number.isSafeInteger(node?.value);
-  const base = getChild(power, "left");
-  return (
-    base?.value === 2 ||
-    typeof base?.value === "bigint" ||
-    (isInteger(base) && isInteger(getChild(power, "right")))
-  );
+function isExactPower({ left, right }: ESTree.BinaryExpression): boolean {
+  const base = getLiteralValue(left);
+  return base === 2 || typeof base === "bigint" || [base, getLiteralValue(right)].every(Number.isSafeInteger);
 }
 
-const functionTypes = new Set(["FunctionDeclaration", "FunctionExpression", "ArrowFunctionExpression"]);
-
 function checkFunctionLength(text: string, node: AstNode): string | undefined {
-  if (!functionTypes.has(node.type)) return undefined;
+  if (!isFunction(node)) return undefined;
   const lines = text.slice(node.start, node.end).split("\n").length;
   return lines > maxFunctionLines
     ? `starts a function of ${lines} lines, but the limit is ${maxFunctionLines}`

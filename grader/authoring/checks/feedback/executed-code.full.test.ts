@@ -8,9 +8,18 @@ import { setFlagsFromString } from "node:v8";
 import { runInThisContext } from "node:vm";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { markExecution } from "#book/editor/keyframe-marks.ts";
-import { type AstNode, getChild, getChildren, getLineNumber, parse, walk } from "#engine/compiler/ast.ts";
+import {
+  type AstNode,
+  canHaveSource,
+  getLineNumber,
+  hasStatements,
+  isFunction,
+  parse,
+  readExportName,
+  unwrapExport,
+  walk,
+} from "#engine/compiler/ast.ts";
 import { findFile, listOverlayFiles } from "#engine/compiler/overlay.ts";
-import { functionTypes } from "#engine/compiler/transforms/instrument.ts";
 import { stripTypes } from "#engine/compiler/transforms/strip-types.ts";
 import { trackLines } from "#engine/compiler/transforms/track-lines.ts";
 import { projectRoot } from "#engine/course/paths.ts";
@@ -60,20 +69,19 @@ async function loadModules(files: ReadonlyMap<string, string>, label: string): P
     if (modules.has(specifier)) return modules.get(specifier) as Lookup;
     let code = stripTypes(files.get(specifier.slice(2)) as string);
     const scope = { __stack: callStack };
-    for (const statement of getChildren(parse(code), "body").filter(({ type }) =>
-      /^(Im|Ex)port/.test(type),
-    )) {
-      const from = getChild(statement, "source")?.value;
-      for (const item of typeof from === "string" ? getChildren(statement, "specifiers") : []) {
-        const read = (field: string) => String((getChild(item, field) ?? getChild(item, "local"))?.name);
+    for (const statement of parse(code).body.filter(canHaveSource)) {
+      const from = statement.source?.value;
+      for (const item of from && statement.type !== "ExportAllDeclaration" ? statement.specifiers : []) {
+        const inner = readExportName(item.type === "ImportSpecifier" ? item.imported : item.local);
+        const outer = readExportName(item.type === "ExportSpecifier" ? item.exported : item.local);
         let value: unknown;
         const namespace = new Proxy({}, { get: (_, name) => load(String(from))(String(name)) });
         const get = () =>
-          (value ??=
-            item.type === "ImportNamespaceSpecifier" ? namespace : Reflect.get(namespace, read("imported")));
-        Object.defineProperty(scope, read("exported"), { get, configurable: true });
+          (value ??= item.type === "ImportNamespaceSpecifier" ? namespace : Reflect.get(namespace, inner));
+        Object.defineProperty(scope, outer, { get, configurable: true });
       }
-      const end = getChild(statement, "declaration")?.start ?? statement.end;
+      const declaration = unwrapExport(statement);
+      const end = declaration === statement ? statement.end : declaration.start;
       code = code.slice(0, statement.start).padEnd(end) + code.slice(end);
     }
     const script = `${prefix}${code}\nreturn (name) => eval(name); } })`;
@@ -119,18 +127,21 @@ function listTokens(text: string) {
   const tokens: { offset: number; earlier: number[]; line: number; column: number }[] = [];
   const compared = new Map<AstNode | undefined, number[]>();
   walk(parse(text), (node, parent) => {
-    const outer = parent?.body === node && functionTypes.has(parent.type) ? [] : compared.get(parent);
+    const outer = isFunction(parent) && parent.body === node ? [] : compared.get(parent);
     if (
       !parent ||
       !outer ||
-      parent.update === node ||
-      (parent.right === node && /^[&|?]{2}=$/.test(String(parent.operator))) ||
+      (parent.type === "ForStatement" && parent.update === node) ||
+      (parent.type === "AssignmentExpression" &&
+        parent.right === node &&
+        /^[&|?]{2}=$/.test(parent.operator)) ||
       /^(ChainExpression|AssignmentPattern)$/.test(node.type)
     )
       return;
-    const statements = [...getChildren(parent, "body"), ...getChildren(parent, "consequent")];
-    const starts = statements.flatMap(({ type, start }) =>
-      start <= node.start && !functionTypes.has(type) ? start : [],
+    const hasList = hasStatements(parent) || parent.type === "ClassBody";
+    const statements = hasList ? parent.body : parent.type === "SwitchCase" ? parent.consequent : [];
+    const starts = statements.flatMap((each) =>
+      each.start <= node.start && !isFunction(each) ? each.start : [],
     );
     const earlier = [...outer, ...starts];
     compared.set(node, earlier);

@@ -2,9 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { diffIndices } from "node-diff3";
-import { type AstNode, getChild, getLineNumber, parse, walk } from "#engine/compiler/ast.ts";
+import { type AstNode, getLineNumber, isFunction, parse, walk } from "#engine/compiler/ast.ts";
 import { findFile, listOverlayFiles, type Overlay } from "#engine/compiler/overlay.ts";
-import { functionTypes } from "#engine/compiler/transforms/instrument.ts";
 import { chooseOpeningEvent, type RunViewerData } from "#engine/replay/viewer-data.ts";
 import type { SourceLine } from "#lib/sim";
 import { findHandler, getNodeHistory, type RecordedEvent } from "#lib/trace";
@@ -47,7 +46,7 @@ function listRunnableNodes(text: string) {
   const nodes: { first: number; last: number; recordedLine: number; isFunction: boolean }[] = [];
   const inFunction = new Set<AstNode | undefined>();
   walk(parse(text), (node, parent) => {
-    const body = functionTypes.has(node.type) ? getChild(node, "body") : undefined;
+    const body = isFunction(node) ? node.body : undefined;
     if (!body && !inFunction.has(parent)) return;
     inFunction.add(node);
     if (!body && !/(?<!Block)Statement$|^VariableDeclaration$/.test(node.type)) return;

@@ -1,5 +1,5 @@
 import type MagicString from "magic-string";
-import { type AstNode, getChild, getChildren, walk } from "../ast.ts";
+import { type AstNode, type ESTree, type OptionalNode, walk } from "../ast.ts";
 
 /** Text that a cost test inserts into compiled code, and the offset at which it goes. */
 export type CostProbe = readonly [offset: number, text: string];
@@ -13,27 +13,30 @@ const inertTypes = /^(Literal|Identifier|(Arrow)?FunctionExpression)$/;
  *
  * The probes are kept apart because they would slow down ordinary tests and appear in the engine's error messages.
  */
-export function findCostProbes(code: MagicString, tree: AstNode): { code: string; costProbes: CostProbe[] } {
+export function findCostProbes(
+  code: MagicString,
+  tree: ESTree.Program,
+): { code: string; costProbes: CostProbe[] } {
   // MagicString can't tell the offset of an insertion, so mark each one and cut it out again.
   let mark = "\0probe";
   for (const text = code.toString(); text.includes(mark); ) mark += mark.length;
-  const wrap = (node: AstNode | undefined, opening: string) => {
+  const wrap = (node: OptionalNode, opening: string) => {
     if (!node) return;
     code.appendRight(node.start, `${mark} ${opening}(${mark}`);
     code.prependLeft(node.end, `${mark}))${mark}`);
   };
-  const wrapInitializer = (node: AstNode | undefined) => {
+  const wrapInitializer = (node: OptionalNode) => {
     if (node && !inertTypes.test(node.type)) wrap(node, "(__step(),");
   };
-  const wrapSource = (node: AstNode | undefined, container: AstNode | undefined) =>
+  const wrapSource = (node: OptionalNode, container: AstNode | undefined) =>
     wrap(node, container?.type.startsWith("Object") ? "__spreadProperties(" : "__spreadItems(");
   walk(tree, (node, parent) => {
-    if (node.type === "SpreadElement") wrapSource(getChild(node, "argument"), parent);
-    else if (node.type === "AssignmentPattern") wrapInitializer(getChild(node, "right"));
-    else if (node.type === "PropertyDefinition") wrapInitializer(getChild(node, "value"));
-    else if (parent?.type === "ObjectPattern" && node.computed) wrapInitializer(getChild(node, "key"));
-    else if (node.type === "VariableDeclarator" && hasRest(getChild(node, "id")))
-      wrapSource(getChild(node, "init"), getChild(node, "id"));
+    if (node.type === "SpreadElement") wrapSource(node.argument, parent);
+    else if (node.type === "AssignmentPattern") wrapInitializer(node.right);
+    else if (node.type === "PropertyDefinition") wrapInitializer(node.value);
+    else if (parent?.type === "ObjectPattern" && node.type === "Property" && node.computed)
+      wrapInitializer(node.key);
+    else if (node.type === "VariableDeclarator" && hasRest(node.id)) wrapSource(node.init, node.id);
   });
   let text = "";
   const costProbes: CostProbe[] = [];
@@ -44,7 +47,7 @@ export function findCostProbes(code: MagicString, tree: AstNode): { code: string
   return { code: text, costProbes };
 }
 
-function hasRest(pattern: AstNode | undefined): boolean {
-  const items = pattern ? [...getChildren(pattern, "elements"), ...getChildren(pattern, "properties")] : [];
-  return items.some(({ type }) => type === "RestElement");
+function hasRest(pattern: ESTree.BindingPattern): boolean {
+  if (pattern.type === "ArrayPattern") return pattern.elements.some((item) => item?.type === "RestElement");
+  return pattern.type === "ObjectPattern" && pattern.properties.some(({ type }) => type === "RestElement");
 }

@@ -1,21 +1,15 @@
 import type MagicString from "magic-string";
-import { type AstNode, getChild, getLineNumber, walk } from "../ast.ts";
+import {
+  type AstNode,
+  type ESTree,
+  getLineNumber,
+  isClass,
+  isDirective,
+  isFunction,
+  isLoop,
+  walk,
+} from "../ast.ts";
 import { generatePrivateFieldsAccessor, privateFieldsSymbol } from "./private-fields.ts";
-
-/** The types of the nodes that are loops. */
-export const loopTypes = new Set([
-  "ForStatement",
-  "ForInStatement",
-  "ForOfStatement",
-  "WhileStatement",
-  "DoWhileStatement",
-]);
-/** The types of the nodes that define a function. */
-export const functionTypes = new Set([
-  "FunctionDeclaration",
-  "FunctionExpression",
-  "ArrowFunctionExpression",
-]);
 
 /** The declaration that instrumented code needs in an enclosing scope, where the submission can't shadow `Symbol`. */
 export const instrumentationPrologue = `const __privateFields=${privateFieldsSymbol};`;
@@ -25,7 +19,12 @@ export const instrumentationPrologue = `const __privateFields=${privateFieldsSym
  * line. Each counter passes an index into `locations`, to which this function appends. Classes also get a method that
  * exposes their private fields. Line numbers are preserved.
  */
-export function instrument(result: MagicString, tree: AstNode, file: string, locations: string[]): void {
+export function instrument(
+  result: MagicString,
+  tree: ESTree.Program,
+  file: string,
+  locations: string[],
+): void {
   const addLocation = ({ start }: AstNode) =>
     locations.push(`${file}:${getLineNumber(result.original, start)}`) - 1;
   /** Maps a labeled statement's body to its outermost label. */
@@ -34,12 +33,11 @@ export function instrument(result: MagicString, tree: AstNode, file: string, loc
   // Opening text uses appendRight and closing text uses prependLeft, so the braces nest correctly even when one loop
   // ends exactly where the next begins.
   walk(tree, (node) => {
-    const body = getChild(node, "body");
-    if (!body) return;
-    if (node.type === "LabeledStatement") labels.set(body, labels.get(node) ?? node);
-    else if (body.type === "ClassBody")
-      result.appendRight(body.start + 1, generatePrivateFieldsAccessor(body, "__privateFields"));
-    else if (loopTypes.has(node.type)) {
+    if (node.type === "LabeledStatement") labels.set(node.body, labels.get(node) ?? node);
+    else if (isClass(node))
+      result.appendRight(node.body.start + 1, generatePrivateFieldsAccessor(node.body, "__privateFields"));
+    else if (isLoop(node)) {
+      const { body } = node;
       const index = addLocation(node);
       // The counter restarts each time the loop is entered. It is declared outside any label, which must directly
       // precede its loop.
@@ -53,7 +51,8 @@ export function instrument(result: MagicString, tree: AstNode, file: string, loc
         result.appendRight(body.start, `{${call}`);
         result.prependLeft(body.end, "}");
       }
-    } else if (functionTypes.has(node.type)) {
+    } else if (isFunction(node) && node.body) {
+      const { body } = node;
       if (body.type === "BlockStatement")
         result.appendRight(findEndOfDirectives(body), `;__enter(${addLocation(node)});`);
       else {
@@ -65,10 +64,10 @@ export function instrument(result: MagicString, tree: AstNode, file: string, loc
 }
 
 /** Returns the position after directives such as "use strict", which only work at the start of a body. */
-export function findEndOfDirectives(body: AstNode): number {
+export function findEndOfDirectives(body: ESTree.FunctionBody): number {
   let position = body.start + 1;
-  for (const statement of body.body as AstNode[]) {
-    if (typeof statement.directive !== "string") break;
+  for (const statement of body.body) {
+    if (!isDirective(statement)) break;
     position = statement.end;
   }
   return position;

@@ -1,8 +1,17 @@
 /* Divides a module's functions into blocks, as a coverage tool does, so that a run can say exactly which branches it took. */
 import type { CodeBlock, SourceRange } from "#lib/trace";
-import { type AstNode, getChild, getChildren, getDeclaredName, walk } from "../ast.ts";
+import {
+  type AstNode,
+  type ESTree,
+  getDeclaredName,
+  isCall,
+  isClass,
+  isDirective,
+  isFunction,
+  isLoopInitializer,
+  walk,
+} from "../ast.ts";
 import { removeLayout } from "../list-functions.ts";
-import { functionTypes } from "./instrument.ts";
 
 const statementTypes =
   /^(Expression|Return|Throw|Break|Continue|If|Switch|For|ForIn|ForOf|While|DoWhile|Labeled|Try)Statement$/;
@@ -19,7 +28,7 @@ interface DraftBlock extends CodeBlock {
  * @param stub The text of the module's stub. A function that also appears there is marked as supplied.
  */
 export function listBlocks(
-  tree: AstNode,
+  tree: ESTree.Program,
   text: string,
   file: string,
   stub: string,
@@ -60,55 +69,56 @@ export function listBlocks(
 }
 
 function classify(node: AstNode, parent: AstNode): CodeBlock["kind"] | undefined {
-  if (functionTypes.has(node.type)) return getChild(node, "body") && "function";
+  if (isFunction(node)) return "function";
   // A label must directly precede its loop, and a directive must stay first.
-  if (parent.type === "LabeledStatement" || typeof node.directive === "string") return undefined;
-  // The declaration in the head of a `for` isn't a statement.
-  if (node.type === "VariableDeclaration")
-    return parent.init === node || parent.left === node ? undefined : "statement";
+  if (parent.type === "LabeledStatement" || isDirective(node)) return undefined;
+  if (node.type === "VariableDeclaration") return isLoopInitializer(node, parent) ? undefined : "statement";
   if (statementTypes.test(node.type) || isLoopClause(node, parent)) return "statement";
   return isBranch(node, parent) ? "branch" : undefined;
 }
 
 /** Returns whether a node is the part of a loop's head that runs again after the body. */
 export function isLoopClause(node: AstNode, parent: AstNode): boolean {
-  return (
-    /^(For|While|DoWhile)Statement$/.test(parent.type) && (parent.test === node || parent.update === node)
-  );
+  if (parent.type === "ForStatement") return parent.test === node || parent.update === node;
+  return (parent.type === "WhileStatement" || parent.type === "DoWhileStatement") && parent.test === node;
 }
 
 function isBranch(node: AstNode, parent: AstNode): boolean {
   if (node.type === "SwitchCase" || node.type === "CatchClause") return true;
   if (node.type === "BlockStatement")
-    return !functionTypes.has(parent.type) && !/^(TryStatement|CatchClause)$/.test(parent.type);
+    return !isFunction(parent) && !/^(TryStatement|CatchClause)$/.test(parent.type);
   // A probe in front of a class would keep it from taking the name of its variable.
   if (node.type === "ClassExpression" || node.type === "SpreadElement") return false;
   if (parent.type === "ConditionalExpression") return parent.test !== node;
-  if (parent.type === "AssignmentPattern" || /^(&&|\|\||\?\?)=?$/.test(String(parent.operator)))
+  if (parent.type === "AssignmentPattern" || parent.type === "LogicalExpression")
     return parent.right === node;
-  return getChildren(parent, "arguments").includes(node) && isOptional(parent);
+  if (parent.type === "AssignmentExpression")
+    return /^(&&|\|\||\?\?)=$/.test(parent.operator) && parent.right === node;
+  return isCall(parent) && parent.callee !== node && isOptional(parent);
 }
 
 function isUncertain(node: AstNode, parent: AstNode): boolean {
-  if (node.type === "ClassExpression" || node.type === "ClassDeclaration") return true;
+  if (isClass(node)) return true;
   return node !== getReceiver(parent) && isOptional(parent);
 }
 
 /** Returns whether a `?.` can skip this property access or call. */
 function isOptional(node: AstNode): boolean {
+  if ((node.type === "MemberExpression" || node.type === "CallExpression") && node.optional) return true;
   const receiver = getReceiver(node);
-  return receiver !== undefined && (node.optional === true || isOptional(receiver));
+  return receiver !== undefined && isOptional(receiver);
 }
 
 function getReceiver(node: AstNode): AstNode | undefined {
-  if (node.type === "TSNonNullExpression") return getChild(node, "expression");
-  return getChild(node, "object") ?? getChild(node, "callee");
+  if (node.type === "TSNonNullExpression") return node.expression;
+  if (node.type === "MemberExpression") return node.object;
+  return isCall(node) ? node.callee : undefined;
 }
 
 /** The keyword `else` isn't in the tree, but a reader takes it for a part of its branch. */
 function findStart(text: string, node: AstNode, parent: AstNode): number {
   if (parent.type !== "IfStatement" || parent.alternate !== node) return node.start;
-  return findLastToken(text, "else", getChild(parent, "consequent")?.end ?? 0, node.start);
+  return findLastToken(text, "else", parent.consequent.end, node.start);
 }
 
 /** Returns the offset of the last occurrence of a token between two offsets, outside of comments. */

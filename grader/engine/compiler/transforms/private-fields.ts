@@ -1,5 +1,5 @@
 import MagicString from "magic-string";
-import { type AstNode, getChild, getChildren, walk } from "../ast.ts";
+import { type ESTree, walk } from "../ast.ts";
 
 /** An expression for `privateFields` of `#lib/sim`, which needs no import. */
 export const privateFieldsSymbol = 'Symbol.for("workbook.privateFields")';
@@ -10,11 +10,10 @@ export const privateFieldsSymbol = 'Symbol.for("workbook.privateFields")';
  *
  * @param symbol An expression for the method's key.
  */
-export function generatePrivateFieldsAccessor(body: AstNode, symbol: string): string {
-  const names = getChildren(body, "body").flatMap((member) => {
-    const key = getChild(member, "key");
+export function generatePrivateFieldsAccessor(body: ESTree.ClassBody, symbol: string): string {
+  const names = body.body.flatMap((member) => {
     const isField = member.type === "PropertyDefinition" && member.static !== true;
-    return isField && key?.type === "PrivateIdentifier" ? [`#${key.name}`] : [];
+    return isField && member.key.type === "PrivateIdentifier" ? [`#${member.key.name}`] : [];
   });
   if (names.length === 0) return "";
   const fields = names.map((name) => `"${name}":this.${name}`).join();
@@ -22,7 +21,7 @@ export function generatePrivateFieldsAccessor(body: AstNode, symbol: string): st
 }
 
 /** Adds that method to each class of a JavaScript module that the grader doesn't compile. The map is JSON. */
-export function exposePrivateFields(text: string, tree: AstNode): { code: string; map: string } {
+export function exposePrivateFields(text: string, tree: ESTree.Program): { code: string; map: string } {
   const result = new MagicString(text);
   walk(tree, (node) => {
     if (node.type === "ClassBody")

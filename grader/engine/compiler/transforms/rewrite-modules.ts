@@ -1,5 +1,18 @@
 import type MagicString from "magic-string";
-import { type AstNode, getBoundNames, getChild, getChildren, isVariableReference, walk } from "../ast.ts";
+import {
+  type AstNode,
+  canHaveSource,
+  type ESTree,
+  getBoundNames,
+  getId,
+  getImportedName,
+  getName,
+  isVariableReference,
+  listDeclarators,
+  readExportName,
+  unwrapExport,
+  walk,
+} from "../ast.ts";
 
 /** The names that a file takes from one module. */
 export interface ModuleImport {
@@ -23,7 +36,7 @@ export interface ModuleInterface {
  * Blanks out the import and export syntax of a JavaScript module, so that the module loader can run it as a function,
  * once per instance of the submission. Lines and columns are preserved.
  */
-export function rewriteModuleSyntax(code: MagicString, tree: AstNode): ModuleInterface {
+export function rewriteModuleSyntax(code: MagicString, tree: ESTree.Program): ModuleInterface {
   const imports: ModuleImport[] = [];
   const exports: ModuleExport[] = [];
   const used = findUsedNames(tree);
@@ -32,11 +45,11 @@ export function rewriteModuleSyntax(code: MagicString, tree: AstNode): ModuleInt
     const spaces = code.original.slice(start + replacement.length, end).replace(/[^\r\n]/g, " ");
     code.update(start, end, replacement + spaces);
   };
-  for (const statement of getChildren(tree, "body")) {
-    if (!/^(Import|Export)/.test(statement.type)) continue;
-    const declaration = getChild(statement, "declaration");
-    if (statement.type === "ExportDefaultDeclaration" && declaration) {
-      const name = /Declaration$/.test(declaration.type) ? getBoundNames(getChild(declaration, "id"))[0] : "";
+  for (const statement of tree.body) {
+    if (statement.type !== "ExportDefaultDeclaration" && !canHaveSource(statement)) continue;
+    const declaration = unwrapExport(statement);
+    if (statement.type === "ExportDefaultDeclaration") {
+      const name = /Declaration$/.test(declaration.type) ? getName(getId(declaration)) : "";
       // The declaration may be in parentheses, which aren't in the tree, so find the end of the keywords instead.
       const keywords = /^export(?:\s|\/\/.*|\/\*[\s\S]*?\*\/)+default/.exec(
         code.original.slice(statement.start),
@@ -45,76 +58,61 @@ export function rewriteModuleSyntax(code: MagicString, tree: AstNode): ModuleInt
       if (!name) code.appendLeft(statement.start + (keywords?.[0].length ?? 0), "const __default=");
       if (!name) code.appendLeft(statement.end, ";");
       exports.push(["default", name || "__default"]);
-    } else if (declaration) {
+    } else if (declaration !== statement) {
       blank(statement.start, declaration.start);
       exports.push(...listDeclaredNames(declaration).map((name) => [name, name] as const));
     } else {
       blank(statement.start, statement.end);
       if (statement.type === "ImportDeclaration") imports.push(readImport(statement, used));
-      else if (statement.source) imports.push(readReexport(statement, exports));
+      else if (statement.type === "ExportAllDeclaration")
+        imports.push(readWildcardExport(statement, exports));
+      else if (statement.source) imports.push(readReexport(statement, statement.source.value));
       else exports.push(...readExportList(statement));
     }
   }
   // An exported name that nothing declares was a type.
-  const declared = new Set([
-    ...getChildren(tree, "body").flatMap(listDeclaredNames),
-    ...listBindings(imports),
-  ]);
+  const declared = new Set([...tree.body.flatMap(listDeclaredNames), ...listBindings(imports)]);
   const values = exports.filter(([, local]) => declared.has(local) || local === "__default");
   return { imports, prologue: generatePrologue(imports, values) };
 }
 
 function listDeclaredNames(statement: AstNode): string[] {
-  const declaration = getChild(statement, "declaration") ?? statement;
-  const declarators =
-    declaration.type === "VariableDeclaration" ? getChildren(declaration, "declarations") : [];
-  return [declaration, ...declarators].flatMap((node) => getBoundNames(getChild(node, "id")));
+  return listDeclarators(unwrapExport(statement)).map(getId).flatMap(getBoundNames);
 }
 
 /** Returns the variables that the code mentions. An import that isn't among them is a type, even without `type`. */
-function findUsedNames(tree: AstNode): ReadonlySet<string> {
+function findUsedNames(tree: ESTree.Program): ReadonlySet<string> {
   const names = new Set<string>();
   walk(tree, (node, parent) => {
-    if (isVariableReference(node, parent)) names.add(String(node.name));
-    if (node.type === "ExportSpecifier" && !parent?.source) names.add(readName(node, "local"));
+    if (node.type === "Identifier" && isVariableReference(node, parent)) names.add(node.name);
+    if (node.type === "ExportSpecifier" && canHaveSource(parent) && !parent.source)
+      names.add(readExportName(node.local));
   });
   return names;
 }
 
-/** Reads a name in an import or export, which is an identifier or a string. */
-function readName(node: AstNode, field: string): string {
-  const name = getChild(node, field);
-  return String(name?.name ?? name?.value);
+function readImport(
+  { source, specifiers }: ESTree.ImportDeclaration,
+  used: ReadonlySet<string>,
+): ModuleImport {
+  const names = specifiers.map((specifier) => [getImportedName(specifier), specifier.local.name] as const);
+  return { from: source.value, names: names.filter(([, local]) => used.has(local)) };
 }
 
-function readImport(statement: AstNode, used: ReadonlySet<string>): ModuleImport {
-  const names = getChildren(statement, "specifiers").map((specifier): [string, string] => {
-    const local = readName(specifier, "local");
-    if (specifier.type === "ImportNamespaceSpecifier") return ["*", local];
-    return [specifier.type === "ImportDefaultSpecifier" ? "default" : readName(specifier, "imported"), local];
-  });
-  return { from: readName(statement, "source"), names: names.filter(([, local]) => used.has(local)) };
+function readExportList({ specifiers }: ESTree.ExportNamedDeclaration): ModuleExport[] {
+  return specifiers.map(({ exported, local }) => [readExportName(exported), readExportName(local)]);
 }
 
-function readExportList(statement: AstNode): ModuleExport[] {
-  return getChildren(statement, "specifiers").map((node) => [
-    readName(node, "exported"),
-    readName(node, "local"),
-  ]);
+function readReexport(statement: ESTree.ExportNamedDeclaration, from: string): ModuleImport {
+  return { from, names: readExportList(statement).map(([name, source]) => [source, name]), isReexport: true };
 }
 
-/** Reads an `export … from` statement. For `export * as name`, it also adds the name to `exports`. */
-function readReexport(statement: AstNode, exports: ModuleExport[]): ModuleImport {
-  const from = readName(statement, "source");
-  if (statement.type !== "ExportAllDeclaration")
-    return {
-      from,
-      names: readExportList(statement).map(([name, source]) => [source, name]),
-      isReexport: true,
-    };
+/** Reads an `export *` statement. For `export * as name`, it also adds the name to `exports`. */
+function readWildcardExport(statement: ESTree.ExportAllDeclaration, exports: ModuleExport[]): ModuleImport {
+  const from = statement.source.value;
   if (!statement.exported) return { from, names: [["*", "*"]], isReexport: true };
   const local = `__import${statement.start}`;
-  exports.push([readName(statement, "exported"), local]);
+  exports.push([readExportName(statement.exported), local]);
   return { from, names: [["*", local]] };
 }
 

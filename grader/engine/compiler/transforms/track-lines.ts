@@ -5,7 +5,7 @@
  */
 import MagicString from "magic-string";
 import { suppliedFrameMark } from "#lib/sim";
-import { type AstNode, getChild, getChildren, getLineNumber, parse, walk } from "../ast.ts";
+import { type AstNode, type ESTree, getLineNumber, hasStatements, isFunction, parse, walk } from "../ast.ts";
 import { findEndOfDirectives } from "./instrument.ts";
 import { findLastToken, isLoopClause, listBlocks } from "./list-blocks.ts";
 
@@ -29,9 +29,9 @@ export function trackLines(source: string, file: string, stub: string, tree = pa
   walk(tree, (node, parent) => {
     const block = blocks.get(node);
     // A function that can be suspended would leave its frame on the stack, so its caller stands in for it.
-    if (block?.kind === "function" ? !node.async && !node.generator : framed.has(parent)) framed.add(node);
+    if (isFunction(node) ? !node.async && !node.generator : framed.has(parent)) framed.add(node);
     if (!block || !parent) return;
-    const body = (block.kind === "function" || node.type === "CatchClause") && getChild(node, "body");
+    const body = (isFunction(node) || node.type === "CatchClause") && node.body;
     const description = JSON.stringify(JSON.stringify(block));
     const line = getLineNumber(source, (body || node).start);
     const frame = JSON.stringify(`${block.isSupplied ? suppliedFrameMark : ""}${file}:${line}`);
@@ -43,15 +43,12 @@ export function trackLines(source: string, file: string, stub: string, tree = pa
       const [start, end] = hasFrame ? [`${enter}${probe};try{`, `}${leave}`] : [`${probe};`, ""];
       if (body.type === "BlockStatement")
         code.appendLeft(findEndOfDirectives(body), `;${start}`).appendRight(body.end - 1, end);
-      else
-        code
-          .appendRight(findEndOfArrow(source, node, body), `{${start}return(`)
-          .prependLeft(node.end, `)${end}}`);
+      else if (node.type === "ArrowFunctionExpression")
+        code.appendRight(findEndOfArrow(source, node), `{${start}return(`).prependLeft(node.end, `)${end}}`);
     } else if (node.type === "BlockStatement") code.appendLeft(node.start + 1, `${probe};`);
-    else if (node.type === "SwitchCase")
-      code.appendLeft(getChildren(node, "consequent")[0]?.start ?? node.end, `${probe};`);
+    else if (node.type === "SwitchCase") code.appendLeft(node.consequent[0]?.start ?? node.end, `${probe};`);
     else if (block.kind === "branch" || isLoopClause(node, parent)) surround(node, `(${probe},`, ")");
-    else if (parent.type === "SwitchCase" || Array.isArray(parent.body))
+    else if (parent.type === "SwitchCase" || hasStatements(parent))
       code.appendRight(node.start, `;${probe};`);
     else surround(node, `{${probe};`, "}");
   });
@@ -59,7 +56,7 @@ export function trackLines(source: string, file: string, stub: string, tree = pa
 }
 
 /** The body of an arrow function may be in parentheses, which aren't in the tree, so this looks for the `=>`. */
-function findEndOfArrow(text: string, node: AstNode, body: AstNode): number {
-  const previous = getChild(node, "returnType") ?? getChildren(node, "params").at(-1);
-  return findLastToken(text, "=>", previous?.end ?? node.start, body.start) + 2;
+function findEndOfArrow(text: string, node: ESTree.ArrowFunctionExpression): number {
+  const previous = node.returnType ?? node.params.at(-1);
+  return findLastToken(text, "=>", previous?.end ?? node.start, node.body.start) + 2;
 }

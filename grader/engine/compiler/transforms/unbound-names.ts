@@ -6,17 +6,26 @@
 import type MagicString from "magic-string";
 import {
   type AstNode,
+  createTypeGuard,
+  type ESTree,
   getBoundNames,
-  getChild,
-  getChildren,
   getDeclaredNames,
+  getId,
   getLineNumber,
+  getName,
+  getProperty,
+  isCall,
+  isClass,
+  isFunction,
+  isLoop,
+  isPlainKey,
+  isShorthand,
+  isTypeOnly,
   isVariableReference,
   walk,
 } from "../ast.ts";
 import { isNodeGlobal, isSubmissionGlobal } from "../built-ins.ts";
 import { reservedNames } from "../restrictions.ts";
-import { functionTypes, loopTypes } from "./instrument.ts";
 
 /** The reason why a name has no value. */
 export interface UnboundName {
@@ -45,18 +54,18 @@ export const commonImports: { readonly [name: string]: string } = {
 };
 
 /** Returns the names that a TypeScript module imports in a way that yields no value. */
-export function findValuelessImports(source: string, tree: AstNode): Map<string, UnboundName> {
+export function findValuelessImports(source: string, tree: ESTree.Program): Map<string, UnboundName> {
   const found = new Map<string, UnboundName>();
-  for (const statement of getChildren(tree, "body").filter(({ type }) => type === "ImportDeclaration")) {
-    const from = String(getChild(statement, "source")?.value);
-    for (const specifier of getChildren(statement, "specifiers")) {
-      const name = String(getChild(specifier, "local")?.name);
+  for (const statement of tree.body.filter((node) => node.type === "ImportDeclaration")) {
+    const from = statement.source.value;
+    for (const specifier of statement.specifiers) {
+      const { name } = specifier.local;
       const line = getLineNumber(source, specifier.start);
       const imported = source.slice(specifier.start, specifier.end).replace(/^type\s+/, "");
       const clause = specifier.type === "ImportNamespaceSpecifier" ? imported : `{ ${imported} }`;
       const fixed = `\`import ${clause} from "${from}"\``;
-      if (statement.importKind === "type" || specifier.importKind === "type") {
-        const form = statement.importKind === "type" ? "`import type`" : "`type`";
+      if (isTypeOnly(statement) || isTypeOnly(specifier)) {
+        const form = isTypeOnly(statement) ? "`import type`" : "`type`";
         found.set(name, {
           advice:
             `, because line ${line} imports it with ${form}, which is erased before the code runs. ` +
@@ -74,16 +83,17 @@ export function findValuelessImports(source: string, tree: AstNode): Map<string,
 /** Rewrites each use of a name that neither the JavaScript module nor built-ins.ts gives a value. Lines are preserved. */
 export function rewriteUnboundNames(
   code: MagicString,
-  tree: AstNode,
+  tree: ESTree.Program,
   valueless: ReadonlyMap<string, UnboundName>,
 ): void {
   const parents = new Map<AstNode, AstNode | undefined>();
   walk(tree, (node, parent) => parents.set(node, parent));
   const scopes = collectScopes(parents);
   for (const [node, parent] of parents) {
+    if (node.type !== "Identifier" || !parent || !isVariableReference(node, parent)) continue;
     // The key of a shorthand property is a second node for the same text.
-    if (!parent || !isVariableReference(node, parent) || (parent.key === node && !parent.computed)) continue;
-    const name = String(node.name);
+    if (isPlainKey(node, parent)) continue;
+    const { name } = node;
     let scope = getEnclosingNode(node, parents);
     while (scope && !scopes.get(scope)?.has(name)) scope = getEnclosingNode(scope, parents);
     const imported = valueless.get(name);
@@ -91,13 +101,14 @@ export function rewriteUnboundNames(
     if (isBound || reservedNames.test(name)) continue;
     const { advice, isUndefined } = imported ?? describeUndeclared(name);
     const mayBeUndefined = !needsValue(node, parent) && !isAssigned(node, parent, parents.get(parent));
-    const isHarmless = parent.operator === "typeof" || (isUndefined && mayBeUndefined);
+    const isHarmless =
+      (parent.type === "UnaryExpression" && parent.operator === "typeof") || (isUndefined && mayBeUndefined);
     // A property is valid wherever a variable is, including after `new` and on the left of an assignment.
     const message = JSON.stringify(`${name} is not defined${advice}`);
     const text = isHarmless ? "__unbound.value" : `__unbound(${message}).value`;
     const property =
       parent.type === "AssignmentPattern" && parent.left === node ? parents.get(parent) : parent;
-    code.update(node.start, node.end, property?.shorthand ? `${name}:${text}` : text);
+    code.update(node.start, node.end, isShorthand(property) ? `${name}:${text}` : text);
   }
 }
 
@@ -116,23 +127,32 @@ function describeUndeclared(name: string): UnboundName {
 
 /** Returns whether an expression is used in a way that would throw if it were undefined. */
 function needsValue(node: AstNode, parent: AstNode): boolean {
-  if (parent.optional === true) return false;
-  const isSend = getChild(getChild(parent, "callee") ?? parent, "property")?.name === "send";
-  const operands = [parent.callee, parent.object, parent.superClass, parent.tag];
-  return operands.includes(node) || (isSend && getChildren(parent, "arguments")[0] === node);
+  if (parent.type === "MemberExpression") return !parent.optional && parent.object === node;
+  if (parent.type === "TaggedTemplateExpression") return parent.tag === node;
+  if (isClass(parent)) return parent.superClass === node;
+  if (!isCall(parent) || (parent.type === "CallExpression" && parent.optional)) return false;
+  const isSend = getName(getProperty(parent.callee)) === "send";
+  return parent.callee === node || (isSend && parent.arguments[0] === node);
 }
+
+const assignsToLeft = createTypeGuard(
+  "AssignmentExpression",
+  "AssignmentPattern",
+  "ForInStatement",
+  "ForOfStatement",
+);
 
 /** Returns whether a variable is the target of an assignment, an update, a destructuring pattern or a loop. */
 function isAssigned(node: AstNode, parent: AstNode, grandparent: AstNode | undefined): boolean {
-  if (grandparent?.type === "ObjectPattern" && parent.value === node) return true;
-  if (/^(Assignment|ForIn|ForOf)/.test(parent.type)) return parent.left === node;
+  if (parent.type === "Property") return grandparent?.type === "ObjectPattern" && parent.value === node;
+  if (assignsToLeft(parent)) return parent.left === node;
   return /^(UpdateExpression|ArrayPattern|RestElement)$/.test(parent.type);
 }
 
 /** Returns the next node outward whose declarations `node` can see. A discriminant is evaluated outside its `switch`. */
 function getEnclosingNode(node: AstNode, parents: ParentMap): AstNode | undefined {
   const parent = parents.get(node);
-  return parent?.discriminant === node ? parents.get(parent) : parent;
+  return parent?.type === "SwitchStatement" && parent.discriminant === node ? parents.get(parent) : parent;
 }
 
 /** Returns the names that each scope of a strict module declares. */
@@ -152,18 +172,22 @@ function collectScopes(parents: ParentMap): Map<AstNode, Set<string>> {
   };
   // A `var` belongs to a function's body and not to the function, since the defaults of parameters can't see it.
   const isVarScope = (node: AstNode) =>
-    functionTypes.has(parents.get(node)?.type ?? "") || /^(Program|StaticBlock)$/.test(node.type);
+    isFunction(parents.get(node)) || /^(Program|StaticBlock)$/.test(node.type);
   const isBlock = (node: AstNode) =>
-    isVarScope(node) || loopTypes.has(node.type) || /^(Block|Switch)Statement$/.test(node.type);
+    isVarScope(node) || isLoop(node) || /^(Block|Switch)Statement$/.test(node.type);
   for (const [node, parent] of parents) {
-    const id = getBoundNames(getChild(node, "id"));
-    if (functionTypes.has(node.type) || node.type === "CatchClause" || node.type === "ClassExpression") {
+    const id = getBoundNames(getId(node));
+    if (isFunction(node) || node.type === "CatchClause" || node.type === "ClassExpression") {
       const hasArguments = node.type.startsWith("Function");
       declare(node, () => true, [...id, ...getDeclaredNames(node), ...(hasArguments ? ["arguments"] : [])]);
     }
     if (/^(Function|Class)Declaration$/.test(node.type)) declare(parent, isBlock, id);
     else if (node.type === "VariableDeclarator")
-      declare(parent, parent?.kind === "var" ? isVarScope : isBlock, id);
+      declare(
+        parent,
+        parent?.type === "VariableDeclaration" && parent.kind === "var" ? isVarScope : isBlock,
+        id,
+      );
     else if (/^Import.*Specifier$/.test(node.type)) declare(parent, isBlock, getDeclaredNames(node));
   }
   return scopes;
