@@ -28,6 +28,7 @@ test.each([
   ["const a = /(/;", "main.ts:2 does not parse: invalid regular expression: /(/: Unterminated group."],
   ["@sealed class A {}", "main.ts:2 has a decorator, which Node 20 can't run"],
   ["class A { accessor a = 1 }", "main.ts:2 has an `accessor` field"],
+  ["{ await using a = null }", "main.ts:2 has a `using` declaration"],
   ["{ using a = null }", "main.ts:2 has a `using` declaration"],
   ["namespace N { export let a = 1 }", "main.ts:2 keeps a in a module variable"],
   ["const a = <number>Date.now();", "main.ts:2 uses Date"],

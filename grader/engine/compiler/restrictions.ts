@@ -124,7 +124,7 @@ function describeUnsupportedSyntax(node: AstNode): string | undefined {
   if (type === "Decorator") return "has a decorator, which Node 20 can't run; call the function directly";
   if (type === "AccessorProperty")
     return "has an `accessor` field, which Node 20 can't run; use a plain field";
-  if (type === "VariableDeclaration" && node.kind === "using")
+  if (type === "VariableDeclaration" && (node.kind === "using" || node.kind === "await using"))
     return "has a `using` declaration, which Node 20 can't run; use try and finally";
   if (type === "TSExportAssignment") return "uses `export =`; write `export` before each declaration instead";
   return type === "TSExternalModuleReference" ? "uses require; write `import { … } from` instead" : undefined;
