@@ -136,7 +136,14 @@ export function isAstNode(value: unknown): value is AstNode {
 }
 
 /** The fields and node types that describe only types, and so don't exist at run time. */
-const typeFields = new Set(["typeAnnotation", "returnType", "typeParameters", "typeArguments", "implements"]);
+const typeFields = new Set([
+  "typeAnnotation",
+  "returnType",
+  "typeParameters",
+  "typeArguments",
+  "superTypeArguments",
+  "implements",
+]);
 const typeDeclarations = new Set(["TSInterfaceDeclaration", "TSTypeAliasDeclaration", "TSDeclareFunction"]);
 
 /** Visits the tree in preorder, skipping type annotations and type declarations. */

@@ -29,6 +29,7 @@ test.each([
   "export const isName = /a+/;\nexport const twice = (n: number) => 2 * n;\nconsole.log(twice(2));\n",
   'export const f = (a: object, random: "min") => [Reflect.set(a, "b", 1), Math[random](1), new Intl.Collator()];',
   "export const f = (a: number[]) => [Array.prototype.push.call(a, 1), Array.from(a).sort(), Object.keys(a).pop()];",
+  "class A<T> {}\nexport class B extends A<(...process: string[]) => void> {}",
 ])("accepts valid code (%#)", (text) => {
   expect(listViolations(text)).toEqual([]);
 });
