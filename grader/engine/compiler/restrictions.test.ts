@@ -30,6 +30,7 @@ test.each([
   'export const f = (a: object, random: "min") => [Reflect.set(a, "b", 1), Math[random](1), new Intl.Collator()];',
   "export const f = (a: number[]) => [Array.prototype.push.call(a, 1), Array.from(a).sort(), Object.keys(a).pop()];",
   "class A<T> {}\nexport class B extends A<(...process: string[]) => void> {}",
+  "export const Queue = class Buffer { copy() { return new Buffer(); } };",
 ])("accepts valid code (%#)", (text) => {
   expect(listViolations(text)).toEqual([]);
 });

@@ -50,6 +50,7 @@ export function findRestrictionViolations(
   const declared = new Set<string>();
   walk(tree, (node) => {
     for (const name of getDeclaredNames(node)) declared.add(name);
+    if (node.type === "ClassExpression" && node.id) declared.add(node.id.name);
   });
 
   walk(tree, (node, parent) => {
