@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { parse } from "./ast.ts";
 import { compileFiles } from "./compile-files.ts";
-import { isInertModule, serializeDependencies } from "./dependencies.ts";
+import { isInertModule, readExports, serializeDependencies } from "./dependencies.ts";
+import { listTodoParts } from "./find-todos.ts";
 
 test.each([
   ["export function f() { for (;;) g(); }", true],
@@ -46,4 +47,9 @@ test.each([
   ["index.ts takes the export from another file", { "index.ts": 'export { a, b } from "./b.ts";' }, true],
 ])("the dependencies of an export when %s", (_, changes, expected) => {
   expect(serialize({ ...original, ...changes }) !== serialize(original)).toBe(expected);
+});
+
+test("a name in an import or an export may be in quotes", () => {
+  expect(readExports(['export { a as "b" } from "./a.ts";'])).toEqual({ b: "a.ts" });
+  expect(listTodoParts('import { "todo" as later } from "#lib/exercise"; later("08.1");')).toEqual(["08.1"]);
 });

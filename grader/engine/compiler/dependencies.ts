@@ -4,11 +4,11 @@ import { resolveImportedFile } from "../course/layers.ts";
 import {
   type AstNode,
   type ESTree,
-  getName,
   hasKey,
   isClass,
   type OptionalNode,
   parse,
+  readExportName,
   walk,
 } from "./ast.ts";
 import type { CompiledFile, CompiledSubmission } from "./submission.ts";
@@ -116,6 +116,6 @@ function readExport(statement: ESTree.ExportNamedDeclaration, exports: { [name: 
   if (from === undefined) return;
   for (const specifier of statement.specifiers) {
     if (specifier.exportKind !== "type")
-      exports[String(getName(specifier.exported))] = from.replace(/^\.\//, "");
+      exports[readExportName(specifier.exported)] = from.replace(/^\.\//, "");
   }
 }

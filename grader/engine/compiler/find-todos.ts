@@ -9,6 +9,7 @@ import {
   formatIdentifier,
   getDeclaredName,
   getId,
+  getImportedName,
   getLineNumber,
   getLiteralValue,
   getName,
@@ -31,7 +32,7 @@ import type { SourceFile } from "./submission.ts";
 export function createTodoMatcher(tree: ESTree.Program): (node: AstNode | undefined) => string | undefined {
   const aliases = tree.body
     .flatMap((statement) => (statement.type === "ImportDeclaration" ? statement.specifiers : []))
-    .filter((specifier) => specifier.type === "ImportSpecifier" && getName(specifier.imported) === "todo");
+    .filter((specifier) => getImportedName(specifier) === "todo");
   const names = new Set<string | undefined>(["todo", ...aliases.map(({ local }) => local.name)]);
   return (node) => {
     if (node?.type !== "CallExpression") return undefined;
