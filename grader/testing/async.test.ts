@@ -99,6 +99,18 @@ test("random values are the same in every run", async () => {
   expect(await observe(body, imports)).toEqual(seen);
 });
 
+test.each([
+  ["cjs", '/* License */ "use strict"; if (!exports) return;', true],
+  ["cts", '"use strict"; const a: number = 1;', true],
+  ["cjs", 'function f() {\n"use strict";\n}', false],
+  ["cjs", '/*\n"use strict";\n*/', false],
+  ["cjs", 'exports.a = 1;\n"use strict";', false],
+])("a .%s file that starts with %j keeps its mode", async (extension, start, isStrict) => {
+  const file = `mode-${fileCount++}.${extension}`;
+  writeFileSync(join(folder, file), `${start}\nexports.isStrict = (function () { return !this; })();`);
+  expect(await observe("see(isStrict);", `import { isStrict } from "./${file}";`)).toEqual([isStrict]);
+});
+
 test("nodes share no state, and a crash discards it along with the pending work", async () => {
   writeFileSync(
     join(folder, "counter.cjs"),

@@ -33,7 +33,7 @@ async function writePackageFiles(folder: string): Promise<string> {
     cwd: projectRoot,
     input: entryPoints,
     platform: "node",
-    external: ["rolldown"],
+    external: ["rolldown", "rolldown/utils"],
     output: { dir: join(folder, "dist"), chunkFileNames: "library.js" },
   });
   writeDeclarations(folder);

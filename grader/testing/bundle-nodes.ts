@@ -5,6 +5,7 @@ import { pathToFileURL } from "node:url";
 import { stripVTControlCharacters } from "node:util";
 import { Script } from "node:vm";
 import { type OutputChunk, type Plugin, rolldown } from "rolldown";
+import { parseSync } from "rolldown/utils";
 import { MisuseError } from "#lib/sim";
 import { libraryNames } from "./library-names.ts";
 
@@ -91,6 +92,11 @@ async function generateChunk(path: string, sloppyFiles: string[]): Promise<Outpu
   }
 }
 
+function hasStrictDirective(path: string, code: string): boolean {
+  const { body } = parseSync(path, code, { sourceType: "commonjs" }).program;
+  return body.some((node) => node.type === "ExpressionStatement" && node.directive === "use strict");
+}
+
 /** Supplies the entry module and the modules that come from the host, and collects the files that aren't in strict mode. */
 function createPlugin(path: string, sloppyFiles: string[]): Plugin {
   return {
@@ -110,7 +116,7 @@ function createPlugin(path: string, sloppyFiles: string[]): Plugin {
     },
     moduleParsed({ id, code, inputFormat }) {
       if (inputFormat !== "cjs" || id.startsWith(hostPrefix) || id.endsWith(".json")) return;
-      if (!/^["']use strict["']/m.test(code ?? "")) sloppyFiles.push(id);
+      if (!hasStrictDirective(id, code ?? "")) sloppyFiles.push(id);
     },
   };
 }
