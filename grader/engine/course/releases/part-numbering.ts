@@ -11,4 +11,5 @@ export const renumberedChapters = ["02", "03", "05", "07", "09", "12", "13", "15
 
 /** Tells the owner of a workbook or an archive from release 1.3 what to do. */
 export const oldReleaseAdvice =
-  'It has to pass through release 2.0 first, which gives the parts their new numbers. See "Work from release 1.3" in chapters/reference.md.';
+  "It has to pass through release 2.0 first, which gives the parts their new numbers. " +
+  'See "Work from release 1.3" in chapters/reference.md.';
