@@ -1,7 +1,10 @@
 import type { UserConsoleLog } from "vitest";
 import { DefaultReporter, type TestModule, type TestState } from "vitest/node";
 
-/** Prints only failures, the reasons for skipped tests, and the totals. Unlike Vitest's "minimal", it shows progress in a terminal. */
+/**
+ * Prints only failures, totals, and logged lines that start with "Skipped", "Skipping" or "Note:".
+ * Unlike Vitest's "minimal", it shows progress in a terminal.
+ */
 export class QuietReporter extends DefaultReporter {
   constructor() {
     super({ silent: "passed-only" });
@@ -12,6 +15,6 @@ export class QuietReporter extends DefaultReporter {
   }
 
   override shouldLog(log: UserConsoleLog, state?: TestState): boolean {
-    return /^skipp/im.test(log.content) || super.shouldLog(log, state);
+    return /^(skipp|note:)/im.test(log.content) || super.shouldLog(log, state);
   }
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { listChapters } from "#engine/course/chapters.ts";
 import { formatCommand } from "#engine/course/format-command.ts";
-import { partNumbering, renumberedChapters } from "#engine/course/releases/part-numbering.ts";
+import { partNumbering, renumberedParts } from "#engine/course/releases/part-numbering.ts";
 import { joinWords } from "#lib/text";
 import { displayPath } from "#support/files.ts";
 import { lockFolder } from "#support/folder-lock.mjs";
@@ -110,7 +110,7 @@ export function readClassFolder(
   );
   const roster = addGroups(listed, platformFacts);
   const written = parsePolicy(...policyFile, roster, slugs);
-  if (marks.length === 0) assertCurrentNumbers(written, policyFile[1]);
+  assertCurrentNumbers(written, policyFile[1]);
   assertSameSplit(store, written, policyFile[1]);
   const extensions = [...(written.extensions ?? []), ...listGrantedExtensions(roster, platformFacts)];
   const secret = parseSecret(...read(classFiles.secret));
@@ -132,13 +132,18 @@ function assertSameSplit(store: GradebookStore, policy: GradingPolicy, path: str
   }
 }
 
-/** Refuses a policy that may have assigned other work in release 1.3, unless it says that it was written since. */
+/** Refuses a policy that would have assigned other work in release 1.3, unless it says that it was written since. */
 function assertCurrentNumbers(policy: GradingPolicy, path: string): void {
   if (policy.partNumbering !== undefined) return;
-  const chapters = renumberedChapters.filter((number) => listColumnKeys(policy, number).length > 0);
-  if (chapters.length === 0) return;
+  const changed = renumberedParts.filter((part) =>
+    listColumnKeys(policy, part).some((key) => {
+      const { parts, requiredStretch } = policy.chapters[key] ?? {};
+      return !parts || parts.includes(part) || requiredStretch === part;
+    }),
+  );
+  if (changed.length === 0) return;
   throw new UsageError(
-    `${path} may have been written for release 1.3, and parts of ${joinWords(chapters)} have been renumbered since. ` +
+    `${path} may have been written for release 1.3, in which ${joinWords(changed)} meant other work. ` +
       `Check what it assigns against "New part numbers" in CHANGELOG.md, and then add "partNumbering": ${partNumbering} at its top level.`,
   );
 }

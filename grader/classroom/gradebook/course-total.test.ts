@@ -339,10 +339,12 @@ test("a class whose marks are from release 1.3 is refused, and left as it is", a
 
 test("a policy that may have the part numbers of release 1.3 is refused if that would matter", async () => {
   const assign = (chapters: object) => update({ partNumbering: undefined, chapters });
-  await expect(assign({ "05": {}, 12: { parts: ["12.5"] } })).rejects.toThrow(
-    "parts of 05 and 12 have been renumbered",
+  await expect(assign({ 12: { parts: ["12.5"] } })).rejects.toThrow("12.5 meant other work");
+  await expect(assign({ "03": { parts: ["03.1"], requiredStretch: "03.8" } })).rejects.toThrow(
+    "03.8 meant other work",
   );
-  await expect(assign({ "01": {} })).resolves.toHaveProperty("gradebook");
+  await expect(assign({ "05": {} })).rejects.toThrow("05.1 meant other work");
+  await expect(assign({ "01": {}, "05": { parts: ["05.2"] } })).resolves.toHaveProperty("gradebook");
 });
 
 test("deadlines with different offsets from UTC get a warning, unless the class has a time zone", async () => {

@@ -269,7 +269,7 @@ test("a chapter can't be split or joined once it has been collected", () => {
 
 test("installments that may have release 1.3's part numbers are refused", () => {
   const split = { ...chapters, "12b": { due: at(7), parts: ["12.5"] } };
-  expect(() => configure({ partNumbering: undefined, chapters: split })).toThrow("12 have been renumbered");
+  expect(() => configure({ partNumbering: undefined, chapters: split })).toThrow("12.5 meant other work");
 });
 
 test("Moodle's maximum applies to the whole upload, until a worksheet covers all that is left of its deadline", () => {

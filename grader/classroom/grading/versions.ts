@@ -23,9 +23,16 @@ import type { PartRubric, Rubric } from "#engine/course/rubric.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { hashJson } from "../gradebook/store.ts";
 
-/** The fields of a rubric and its parts that only readers see. Every other field is hashed, including any new one. */
+/** The fields of a rubric and its parts that no mark depends on. Every other field is hashed, including any new one. */
 const editorialFields: readonly string[] = [
-  ...(["summary", "section", "invitation", "coverPuzzle", "requiredTerms"] satisfies (keyof Rubric)[]),
+  ...([
+    "summary",
+    "section",
+    "invitation",
+    "coverPuzzle",
+    "requiredTerms",
+    "reachedTodos",
+  ] satisfies (keyof Rubric)[]),
   ...(["effort", "stepHints", "failureHints"] satisfies (keyof PartRubric)[]),
 ];
 

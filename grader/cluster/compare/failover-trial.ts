@@ -20,7 +20,6 @@ export interface StoreUnderTest {
 /** The measurements and linearizability verdicts from one failover trial. */
 export interface FailoverTrial {
   readonly title: string;
-  readonly clientCount: number;
   /** The throughput before any node is killed, in requests per second. */
   readonly perSecond: number;
   readonly killed: string;
@@ -87,7 +86,7 @@ export async function runFailoverTrial(store: StoreUnderTest): Promise<FailoverT
       checkLinearizable(operations),
     ] as const;
     const times = { electionTimeMs, failoverMs, fullRestartMs };
-    return { title, clientCount, perSecond, killed, ...times, completedCount, verdicts, operations };
+    return { title, perSecond, killed, ...times, completedCount, verdicts, operations };
   } finally {
     await Promise.all([load.stop(), store.close()]);
   }

@@ -9,7 +9,6 @@ export function createTrial(title: string, last: Verdict): FailoverTrial {
   const times = { perSecond: 83.4, killed: "n2", electionTimeMs: 830, failoverMs: 914, fullRestartMs: 4_600 };
   return {
     title,
-    clientCount: 5,
     ...times,
     completedCount: 233,
     verdicts: [{ ok: true }, { ok: true }, last],
