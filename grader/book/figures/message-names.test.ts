@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { listCoreChapters } from "#engine/course/chapters.ts";
 import { chapterPath, exercisePath, projectRoot, suitePath } from "#engine/course/paths.ts";
-import { listStills, readStillSource } from "../stills/still-file.tsx";
+import { listStills, readStillFrames } from "../stills/still-file.tsx";
 
 const read = (path: string) => (existsSync(path) ? readFileSync(path, "utf8") : "");
 const findAll = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map(([, match = ""]) => match);
@@ -21,7 +21,7 @@ const isInformal = (label: string) => !types.has(label.replace(/[ :].*/, ""));
 
 test("the messages on a figure's links start with their type", () => {
   const labels = listStills(projectRoot).flatMap((path) =>
-    findAll(readStillSource(path)?.frames ?? "", /class="traveler".*?<text[^>]*>([^<]+)/g),
+    findAll(readStillFrames(path) ?? "", /class="traveler".*?<text[^>]*>([^<]+)/g),
   );
   expect(labels).toContain("GetTimestamp");
   expect(labels.filter(isInformal)).toEqual([]);

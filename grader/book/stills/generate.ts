@@ -5,14 +5,22 @@ import { readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { transformWithOxc } from "vite";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
-import { displayPath, writeFileAtomic } from "#support/files.ts";
+import { displayPath } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { chaptersWithFigures, listFigureNames, loadFigure } from "../figures/chapter-figures.ts";
 import type { Figure } from "../figures/frame.tsx";
 import { createComputer } from "../figures/precompute.ts";
 import { listClasses, selectRules } from "../text/svg-file.ts";
 import { renderFrames } from "./render-frames.tsx";
-import { formatStill, getStillPath, listStills, readFigureStyles, readStillSource } from "./still-file.tsx";
+import {
+  getStillPath,
+  listStills,
+  readFigureStyles,
+  readStillFrames,
+  readStyleHashes,
+  writeStill,
+  writeStyleHash,
+} from "./still-file.tsx";
 
 type Browser = Awaited<ReturnType<typeof openBrowser>>;
 type Page = Awaited<ReturnType<Browser["newPage"]>>;
@@ -33,31 +41,39 @@ export async function updateStills(
   check: boolean,
 ): Promise<string[]> {
   const orphans = new Set(listStills(root).filter((path) => basename(path).startsWith(only ?? "")));
+  const hashes = readStyleHashes(root);
   const stale: string[] = [];
   let browser: Browser | undefined;
   let page: Page | undefined;
   try {
     for await (const { path, frames, css } of renderFigures(root, only)) {
       orphans.delete(path);
-      const saved = readStillSource(path);
       const styleHash = hashStyles(frames, css);
-      if (saved?.frames === frames && saved.styleHash === styleHash) continue;
-      if (check) stale.push(path);
-      else {
-        if (missingBrowserReason)
-          throw new UsageError(`${displayPath(path)} must be redrawn, but there is ${missingBrowserReason}.`);
-        browser ??= await openBrowser();
-        page ??= await openDrawingPage(root, browser);
-        writeFileAtomic(path, formatStill(await draw(page, frames, css), { frames, styleHash }));
+      if (readStillFrames(path) === frames && hashes.get(basename(path)) === styleHash) continue;
+      if (check) {
+        stale.push(path);
+        console.log(`${displayPath(path)} is stale.`);
+        continue;
       }
-      console.log(`${displayPath(path)} ${check ? "is stale" : "was updated"}.`);
+      if (missingBrowserReason)
+        throw new UsageError(`${displayPath(path)} must be redrawn, but there is ${missingBrowserReason}.`);
+      browser ??= await openBrowser();
+      page ??= await openDrawingPage(root, browser);
+      const hasChanged = writeStill(path, await draw(page, frames, css), frames);
+      writeStyleHash(root, basename(path), styleHash);
+      console.log(
+        `${displayPath(path)} ${hasChanged ? "was updated" : "looks the same with the new styles"}.`,
+      );
     }
   } finally {
     await browser?.close();
   }
   for (const path of orphans) {
     if (check) stale.push(path);
-    else rmSync(path);
+    else {
+      rmSync(path);
+      writeStyleHash(root, basename(path), undefined);
+    }
     console.log(`${displayPath(path)} has no figure${check ? "" : ", and was deleted"}.`);
   }
   return stale;

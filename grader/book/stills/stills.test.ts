@@ -5,7 +5,15 @@ import { readChapterText } from "#engine/course/chapter-text.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { listLiveFigures, replaceLiveFigures } from "#engine/course/live-figures.ts";
 import { projectRoot as root } from "#engine/course/paths.ts";
-import { getStillPath, listStills, renderStill } from "./still-file.tsx";
+import { createTestFolder } from "#support/test-folder.ts";
+import {
+  getStillPath,
+  listStills,
+  readStillFrames,
+  readStyleHashes,
+  renderStill,
+  writeStill,
+} from "./still-file.tsx";
 
 const figures = listChapters(root).flatMap((slug) =>
   listLiveFigures(readChapterText(root, slug)).map((figure) => ({ slug, figure })),
@@ -31,6 +39,23 @@ test("every still gives its page a finished frame", () => {
     const html = renderToString(renderStill(root, slug, figure)!);
     expect(html.includes("<svg") && !html.includes('<p class="waiting"'), figure).toBe(true);
   }
+});
+
+test("every still has a hash of its styles", () => {
+  const hashes = readStyleHashes(root);
+  expect(
+    listStills(root).filter((path) => !hashes.has(basename(path))),
+    "npm run generate stills",
+  ).toEqual([]);
+});
+
+test("a still is rewritten only if its picture or its frames have changed", () => {
+  const path = join(createTestFolder(), "still.svg");
+  expect(writeStill(path, "<svg>ab</svg>", "one")).toBe(true);
+  expect(writeStill(path, "<svg>ab</svg>", "one")).toBe(false);
+  expect(writeStill(path, "<svg>a</svg>", "one")).toBe(true);
+  expect(writeStill(path, "<svg>a</svg>", "two")).toBe(true);
+  expect(readStillFrames(path)).toBe("two");
 });
 
 test("the stills take less than 3 MB", () => {
