@@ -316,7 +316,7 @@ describeBook("the editor's feedback", () => {
       ...texts,
       // The earlier steps test only n1, so this bug first shows in a cluster, where the model checker is consulted.
       "election.ts": readSolution("12-raft/election.ts").replace(
-        "const canVote = ",
+        /= (?=raft\.votedFor === null)/,
         '$& ctx.self !== "n1" || ',
       ),
       "storage.ts": `import { todo } from "#lib/exercise";

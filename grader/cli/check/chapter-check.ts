@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import colors from "picocolors";
+import { biomeScript } from "#authoring/carry/carry-edits.ts";
 import type { DerivedFile } from "#authoring/derived-files.ts";
 import type { ChapterTarget } from "#engine/compiler/targets.ts";
 import { listChapters } from "#engine/course/chapters.ts";
@@ -21,7 +22,7 @@ export interface ChapterCheckRequest extends ChapterTarget {
 }
 
 /** The command that runs Biome's formatter and linter. */
-export const biome = [process.execPath, join(projectRoot, "node_modules/@biomejs/biome/bin/biome"), "check"];
+export const biome = [process.execPath, biomeScript, "check"];
 
 export const vitestConfig = join(projectRoot, "grader/vitest.config.ts");
 

@@ -19,6 +19,7 @@ import { writeFileAtomic } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { biome, type ChapterCheck, vitestConfig } from "./chapter-check.ts";
 import { checkMutants } from "./mutants.ts";
+import { checkPatchesFit } from "./patches.ts";
 import { checkLessons } from "./steps.ts";
 import { checkVariants } from "./variants.ts";
 
@@ -27,6 +28,7 @@ export const stages = new Map<string, (check: ChapterCheck, grader: Grader) => u
   ["format", checkFormat],
   ["stubs", checkStubs],
   ["types", checkTypes],
+  ["patches", checkPatchesFit],
   ["text", checkText],
   ["solution", checkBothEnds],
   ["steps", checkLessons],
@@ -48,7 +50,7 @@ export const stages = new Map<string, (check: ChapterCheck, grader: Grader) => u
 ]);
 
 /** If one of these stages fails, the later ones would only report its consequences. */
-export const blockingStages = ["stubs", "types", "solution"];
+export const blockingStages = ["stubs", "types", "patches", "solution"];
 
 const listFolders = (slug: string) =>
   [exercisePath, solutionPath, suitePath].map((getPath) => getPath(projectRoot, slug));

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { isUnconfirmed, markConfirmed } from "#authoring/carry/versions.ts";
 import { deriveRubric } from "#authoring/derived-files.ts";
 import { checkSteps } from "#authoring/steps/check-steps.ts";
 import {
@@ -63,7 +64,16 @@ async function checkLesson(check: ChapterCheck, grader: Grader, lesson: SteppedL
   const requoted = new Map<number, string | undefined>();
   for await (const { step, folder, quotation, problems } of results) {
     check.print(`${part} step ${step}: ${pluralize(lineCounts[step - 1] ?? 0, "line")}. ${quotation ?? ""}`);
-    if (quotation !== steps[step - 1]?.quotation) requoted.set(step, quotation);
+    const id = `${part}/step-${step}`;
+    const quoted = steps[step - 1]?.quotation;
+    if (quotation === quoted) markConfirmed(projectRoot, rubric.chapter, id);
+    else if (isUnconfirmed(projectRoot, rubric.chapter, id))
+      check.fail(
+        `An edit was carried into this step, and its verdict was: ${quoted}\n` +
+          `If the new one is right, quote it by hand in ${displayPath(getStepsPath(projectRoot, rubric.chapter, part))}.\n` +
+          describeStepFix(lesson),
+      );
+    else requoted.set(step, quotation);
     if (problems.length === 0) continue;
     const advice = "If a test is under the wrong step, move it. Otherwise, the step's code must change.";
     check.fail(

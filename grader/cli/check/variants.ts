@@ -1,3 +1,4 @@
+import { isUnconfirmed, markConfirmed } from "#authoring/carry/versions.ts";
 import { checkSolution } from "#authoring/check-solution.ts";
 import {
   checkAlternative,
@@ -9,10 +10,18 @@ import {
 import { deriveFailingTests } from "#authoring/failing-tests.ts";
 import { PassedParts } from "#authoring/passed-parts.ts";
 import { folders, projectRoot } from "#engine/course/paths.ts";
+import { commonAnomalies } from "#engine/course/rules.ts";
 import type { Grader } from "#engine/runner/grader.ts";
 import { defaultSeed } from "#engine/testkit/context/settings.ts";
-import { checkPatches, listVariants, rewriteQuotation, type Variant } from "#engine/variants/variants.ts";
+import {
+  checkPatches,
+  getWrongAnswersPath,
+  listVariants,
+  rewriteQuotation,
+  type Variant,
+} from "#engine/variants/variants.ts";
 import { pluralize } from "#lib/text";
+import { displayPath } from "#support/files.ts";
 import type { ChapterCheck } from "./chapter-check.ts";
 
 const listSeeds = (length: number) => Array.from({ length }, (_, i) => defaultSeed + i);
@@ -20,8 +29,8 @@ const listSeeds = (length: number) => Array.from({ length }, (_, i) => defaultSe
 /** Checks that each wrong answer fails its part with the expected anomaly, and that each alternative solution passes. */
 export async function checkVariants(check: ChapterCheck, grader: Grader): Promise<void> {
   const { slug, parts, variantNames, luck } = check.request;
-  checkPatches(projectRoot, slug);
-  const variants = listVariants(projectRoot, slug).filter(({ name, expect }) =>
+  checkPatches(grader.root, slug);
+  const variants = listVariants(grader.root, slug).filter(({ name, expect }) =>
     variantNames.length > 0 ? variantNames.includes(name) : !expect || !parts || parts.includes(expect.part),
   );
   const results: VariantResult[] = [];
@@ -67,16 +76,27 @@ async function checkWrongAnswer(
     ruleClass = "no result",
   } = result;
   const details = `\n${failedTest}\n${message}`;
+  const { root } = grader;
+  const doubt = findDoubt(root, result);
   if (isAsExpected) {
+    markConfirmed(root, variant.slug, name);
     const isNamed = check.request.variantNames.length > 0;
     check.print(
       `${name} fails ${variant.expect?.part} (${ruleClass}): ${anomalyName}${isNamed ? details : ""}`,
     );
   } else if (!isCaught)
     check.fail(`${name}: ${problem}.${failedTest ? details : " Add a test that catches it."}`);
-  else if (!check.request.update) check.fail(`${name}: ${problem}.${details}\n${check.updateAdvice}`);
+  else if (doubt) {
+    const path = displayPath(getWrongAnswersPath(root, variant.slug, variant.expect?.part ?? ""));
+    check.fail(
+      `${name}: ${problem}.${details}\n${doubt}, so it may no longer have the bug that it is named for.\n` +
+        `Correct its patch in ${path}. If the new anomaly is right, change the quotation there by hand.`,
+    );
+    // This keeps its entry in failing-tests.tsv as it is.
+    return { ...result, isCaught: false };
+  } else if (!check.request.update) check.fail(`${name}: ${problem}.${details}\n${check.updateAdvice}`);
   else {
-    rewriteQuotation(projectRoot, variant, anomalyName);
+    rewriteQuotation(root, variant, anomalyName);
     check.print(`${name} was requoted: ${problem}.${details}`);
   }
   if (result.missingEvidence?.length)
@@ -85,6 +105,15 @@ async function checkWrongAnswer(
         "Give the anomaly the subjects and the messages that it is about, with `of` and `citing`, or compare with `assertEqual`.",
     );
   return result;
+}
+
+/** Returns the reason, if there is one, that only a person may accept a wrong answer's new anomaly. */
+function findDoubt(root: string, { variant, anomalyName }: VariantResult): string | undefined {
+  if (isUnconfirmed(root, variant.slug, `wrong/${variant.name}`)) return "An edit was carried into it";
+  const anomaly = Object.values(commonAnomalies).find(({ name }) => name === anomalyName);
+  return anomaly?.rule.id === commonAnomalies.uncaughtException.rule.id
+    ? "Its code now throws or never finishes"
+    : undefined;
 }
 
 async function checkLuck(

@@ -5,6 +5,8 @@ export interface AuthoringProblem {
   /** The file and line, such as "grader/suites/12-raft/wrong/1-election.md:23". */
   readonly location: string;
   readonly message: string;
+  /** What to do. It is printed once, after all the problems. */
+  readonly advice?: string;
 }
 
 /** An error that carries every problem found, so that the author can fix them all in one pass. */
@@ -46,9 +48,8 @@ function formatProblems(problems: readonly AuthoringProblem[]): string {
   const locationsByMessage = new Map<string, string[]>();
   for (const { location, message } of problems)
     locationsByMessage.set(message, [...(locationsByMessage.get(message) ?? []), location]);
-  return [...locationsByMessage]
-    .map(([message, locations]) =>
-      locations.length === 1 ? `${locations[0]}: ${message}` : `${locations.join(",\n")}: ${message}`,
-    )
-    .join("\n");
+  const lines = [...locationsByMessage].map(([message, locations]) =>
+    locations.length === 1 ? `${locations[0]}: ${message}` : `${locations.join(",\n")}: ${message}`,
+  );
+  return [...lines, ...new Set(problems.flatMap(({ advice }) => advice ?? []))].join("\n");
 }

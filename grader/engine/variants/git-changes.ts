@@ -67,10 +67,12 @@ function parseHunks(diff: string, after: string): DiffHunk[] {
   });
 }
 
-function runGit(root: string, args: readonly string[]): string {
+/** Runs Git and returns its output. Throws a `UsageError` unless it exits with one of the given statuses. */
+export function runGit(root: string, args: readonly string[], statuses = [0]): string {
   const { cause, summary, status, stdout, stderr } = runProcessSync("git", args, { cwd: root });
   if (cause === "not started")
     throw new UsageError(`Could not run git (${summary}). Make sure that it is installed.`);
-  if (status !== 0) throw new UsageError(`git ${args[0]} failed: ${stderr.trim()}`);
+  if (status === null || !statuses.includes(status))
+    throw new UsageError(`git ${args[0]} failed: ${stderr.trim()}`);
   return stdout;
 }

@@ -82,13 +82,18 @@ function toMutant(file: string, content: string, { location, replacement }: Stry
   };
 }
 
-/** Collapses code to one short line. Comments are dropped so that rewording one doesn't rename a mutant. */
-function normalizeSnippet(text: string): string {
-  const line = text
+/** Collapses code to one line. Comments are dropped so that rewording one doesn't rename a mutant. */
+export function collapseCode(text: string): string {
+  return text
     .replace(/(?<!\S)\/\/ .*/g, "")
     .trim()
     .replace(/\s+/g, " ")
     .replaceAll("`", "'");
+}
+
+/** Collapses code to one line, and truncates that if it is long. */
+export function normalizeSnippet(text: string): string {
+  const line = collapseCode(text);
   return line.length > 80 ? `${line.slice(0, 79)}…` : line;
 }
 
@@ -101,7 +106,7 @@ async function loadInstrumenter(): Promise<Instrumenter> {
 }
 
 /** Formats the name under which a mutant is listed in equivalent-mutants.md. */
-export function formatMutantName({ file, sourceLine, before, after }: Mutant): string {
+export function formatMutantName({ file, sourceLine, before, after }: Omit<Mutant, "line" | "text">): string {
   return `\`${file}\` in \`${sourceLine}\`: \`${before}\` → \`${after}\``;
 }
 

@@ -14,7 +14,7 @@
  */
 
 import { diceSimilarity } from "#support/did-you-mean.ts";
-import { createAuthoringError, mapCollectingErrors } from "./authoring-error.ts";
+import { AuthoringError, createAuthoringError, mapCollectingErrors } from "./authoring-error.ts";
 
 /** One parsed section of a patch file. */
 export interface VariantPatch {
@@ -179,6 +179,17 @@ export function applyPatch(text: string, { hunks }: FilePatch, path: string): st
   }
   if (lines.at(-1) === "") lines.pop();
   return [...lines, ...added, ""].join("\n");
+}
+
+/** Works like {@link applyPatch} for a chapter's variant or step, and adds to an error the command that repairs those. */
+export function applyChapterPatch(slug: string, text: string, edit: FilePatch, path: string): string {
+  try {
+    return applyPatch(text, edit, path);
+  } catch (error) {
+    if (!(error instanceof AuthoringError)) throw error;
+    const advice = `To carry an edit to the code into its patches: npm run check ${slug.slice(0, 2)} -- --update`;
+    throw new AuthoringError(error.problems.map((problem) => ({ ...problem, advice })));
+  }
 }
 
 /** Splits text into lines at LF or CRLF, ignoring a final newline. */

@@ -16,7 +16,7 @@ import { findPart, readPristineStubs } from "../course/chapters.ts";
 import { solutionPath, statePath, suitePath } from "../course/paths.ts";
 import { listPartFiles, type Rubric } from "../course/rubric.ts";
 import { createAuthoringError } from "./authoring-error.ts";
-import { applyPatch, parsePatches, type VariantPatch } from "./patch.ts";
+import { applyChapterPatch, parsePatches, type VariantPatch } from "./patch.ts";
 import { getWrongAnswersPath } from "./variants.ts";
 import { diffFiles, formatSection } from "./write-patch.ts";
 
@@ -54,11 +54,11 @@ export function readStepPatches(root: string, slug: string, part: string): Varia
   return patches;
 }
 
-function applyStep(files: StepFiles, stubs: StepFiles, { edits }: VariantPatch): StepFiles {
+function applyStep(slug: string, files: StepFiles, stubs: StepFiles, { edits }: VariantPatch): StepFiles {
   const changed = edits.map((edit): [string, string] => {
     const text = files.get(edit.file) ?? stubs.get(edit.file);
     if (text === undefined) throw createAuthoringError(edit.location, `The stubs have no ${edit.file}.`);
-    return [edit.file, applyPatch(text, edit, `${edit.file}, as of the previous step,`)];
+    return [edit.file, applyChapterPatch(slug, text, edit, `${edit.file}, as of the previous step,`)];
   });
   return new Map([...files, ...changed]);
 }
@@ -77,7 +77,7 @@ function readBase(root: string, rubric: Rubric, part: string): StepFiles {
   const earlier = rubric.parts.slice(0, rubric.parts.indexOf(own));
   const written = earlier
     .flatMap((other) => readStepPatches(root, rubric.chapter, other.part))
-    .reduce((files, patch) => applyStep(files, stubs, patch), new Map() as StepFiles);
+    .reduce((files, patch) => applyStep(rubric.chapter, files, stubs, patch), new Map() as StepFiles);
   const started = earlier.flatMap(listPartFiles);
   const solutionImports = started
     .filter((file) => !written.has(file))
@@ -99,7 +99,7 @@ export function readStepSnapshots(root: string, rubric: Rubric, part: string): S
   let files = readBase(root, rubric, part);
   const snapshots: StepSnapshot[] = [{ files, quotation: quietQuotations.start }];
   for (const patch of readStepPatches(root, rubric.chapter, part)) {
-    files = applyStep(files, stubs, patch);
+    files = applyStep(rubric.chapter, files, stubs, patch);
     if (patch.name === "step-0") snapshots.pop();
     snapshots.push({ files, quotation: patch.message });
   }

@@ -62,7 +62,7 @@ test("reports every patch that a changed line of the solution breaks", () => {
   const path = join(root, "solutions", slug, "add.ts");
   writeFileSync(path, readFileSync(path, "utf8").replace("a + b", "b + a"));
   expect(() => checkPatches(root, slug)).toThrow(
-    /1-add\.md:6,\n.*1-add\.md:13: .*add\.ts has no line `return a \+ b;`\. Is it now line 2, `return b \+ a;`\?$/,
+    /1-add\.md:6,\n.*1-add\.md:13: .*add\.ts has no line `return a \+ b;`\. Is it now line 2, `return b \+ a;`\?\n.*check 90 -- --update$/,
   );
 });
 

@@ -7,7 +7,7 @@ import { parse } from "../compiler/ast.ts";
 import { findFile, listOverlayFiles, type Overlay } from "../compiler/overlay.ts";
 import { folders, solutionPath, statePath, suitePath } from "../course/paths.ts";
 import { createAuthoringError, mapCollectingErrors } from "./authoring-error.ts";
-import { applyPatch, parsePatches, type VariantPatch } from "./patch.ts";
+import { applyChapterPatch, parsePatches, type VariantPatch } from "./patch.ts";
 
 /** A variation on the reference solution that tests the suites: a wrong answer or an alternative solution. */
 export interface Variant {
@@ -164,7 +164,7 @@ export function buildVariantOverlay(root: string, slug: string, name: string): O
 /** Applies each of a chapter's patches in memory, and throws one error that lists all those that don't fit. */
 export function checkPatches(root: string, slug: string): void {
   mapCollectingErrors(readChapterPatches(root, slug), (patch) =>
-    applyEdits(buildBaseOverlay(root, slug, patch), patch),
+    applyEdits(slug, buildBaseOverlay(root, slug, patch), patch),
   );
 }
 
@@ -180,7 +180,7 @@ function buildBaseOverlay(root: string, slug: string, { base, location }: Varian
   return buildPatchOverlay(root, slug, patch);
 }
 
-function applyEdits(base: Overlay, { edits }: VariantPatch): { file: string; text: string }[] {
+function applyEdits(slug: string, base: Overlay, { edits }: VariantPatch): { file: string; text: string }[] {
   return mapCollectingErrors(edits, (edit) => {
     const from = findFile(base, edit.file);
     if (from === undefined)
@@ -188,7 +188,10 @@ function applyEdits(base: Overlay, { edits }: VariantPatch): { file: string; tex
         edit.location,
         `The solution has no ${edit.file}. Its files are ${listOverlayFiles(base).join(", ")}.`,
       );
-    return { file: edit.file, text: applyPatch(readFileSync(from, "utf8"), edit, displayPath(from)) };
+    return {
+      file: edit.file,
+      text: applyChapterPatch(slug, readFileSync(from, "utf8"), edit, displayPath(from)),
+    };
   });
 }
 
@@ -199,7 +202,7 @@ function buildPatchOverlay(root: string, slug: string, patch: VariantPatch): Ove
   const files = patch.edits.map(({ file }) => file);
   for (const file of readdirSync(folder))
     if (file.endsWith(".ts") && !files.includes(file)) rmSync(join(folder, file), { force: true });
-  for (const { file, text } of applyEdits(base, patch)) {
+  for (const { file, text } of applyEdits(slug, base, patch)) {
     const to = join(folder, file);
     // Another process may be reading the file, so replace it atomically and only if it changed.
     if (!existsSync(to) || readFileSync(to, "utf8") !== text) replaceFile(to, text);

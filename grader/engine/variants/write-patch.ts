@@ -43,12 +43,14 @@ export function diffFiles(
 
 /** Formats a variant as a Markdown section with one diff fence per file. */
 export function formatSection(name: string, message: string, changes: readonly ChangedText[]): string {
-  const fences = changes.map(({ file, before, hunks }) => {
-    const lines = splitLines(before);
-    const regions = groupHunks(lines, hunks).map((region) => formatRegion(lines, region).join("\n"));
-    return `\`\`\`diff ${file}\n${regions.join("\n@@\n")}\n\`\`\`\n`;
-  });
-  return `## ${name}\n> ${message}\n${fences.join("")}`;
+  return `## ${name}\n> ${message}\n${changes.map(formatFence).join("")}`;
+}
+
+/** Formats the changes to one file as a diff fence. */
+export function formatFence({ file, before, hunks }: ChangedText): string {
+  const lines = splitLines(before);
+  const regions = groupHunks(lines, hunks).map((region) => formatRegion(lines, region).join("\n"));
+  return `\`\`\`diff ${file}\n${regions.join("\n@@\n")}\n\`\`\`\n`;
 }
 
 /** Inserts a section into the text of a patch file, keeping the sections in alphabetical order. */
