@@ -86,6 +86,16 @@ test("a shorthand property is spelled out if only one of its meanings is renamed
   expect(read(wrong)).toContain("+  const { votes: size } = tally;\n+  tally = { votes: size };");
 });
 
+test("a variable isn't confused with a field of an inline type", () => {
+  edit("seen: Set<string>", "seen: Set<string>, last: { total: number }");
+  write(wrong, section("adds", "-  return total;", "+  return total + last.total;"));
+  stage();
+  edit("const total", "const sum");
+  edit("return total", "return sum");
+  update();
+  expect(read(wrong)).toContain("+  return sum + last.total;");
+});
+
 test("nothing is written without being asked", () => {
   edit("Start over", "Forget them");
   expect(carryEdits(root, slug, false).paths).toEqual([wrong]);

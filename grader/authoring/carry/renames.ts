@@ -41,6 +41,8 @@ function isScope(node: ts.Node): boolean {
 
 function getScope({ parent }: ts.Node): string {
   if (ts.isSourceFile(parent)) return basename(parent.fileName);
+  // The field of an inline type may have the name of a variable next to it.
+  if (ts.isTypeLiteralNode(parent)) return `${getScope(parent)}.type`;
   return isScope(parent) ? `${getScope(parent)} ${(parent as NamedNode).name.text}` : getScope(parent);
 }
 
@@ -61,6 +63,11 @@ export function renameWords(text: string, renames: readonly Omit<RenamedDeclarat
 /** How much a new declaration must resemble one that is gone, apart from its name, to count as the same. */
 const minSimilarity = 0.6;
 
+const listNamesakes = (nodes: readonly NamedNode[], node: NamedNode) =>
+  nodes.filter(
+    (other) => other.name.text === node.name.text && ts.isTypeElement(other) === ts.isTypeElement(node),
+  );
+
 function compareScopes(before: ts.Node, after: ts.Node): RenamedDeclaration[] {
   const [old = [], current = []] = [before, after].map((scope) =>
     listNodes(scope, isScope).filter(isDeclaration),
@@ -70,11 +77,11 @@ function compareScopes(before: ts.Node, after: ts.Node): RenamedDeclaration[] {
       /\s/g,
       "",
     );
-  const added = new Set(current.filter(({ name }) => !old.some((node) => node.name.text === name.text)));
+  const added = new Set(current.filter((node) => listNamesakes(old, node).length === 0));
   return old.flatMap((node) => {
-    const namesakes = current.filter(({ name }) => name.text === node.name.text);
+    const namesakes = listNamesakes(current, node);
     if (namesakes.length > 0) {
-      const index = old.filter(({ name }) => name.text === node.name.text).indexOf(node);
+      const index = listNamesakes(old, node).indexOf(node);
       return isScope(node) && namesakes[index] ? compareScopes(node, namesakes[index]) : [];
     }
     const score = (other: NamedNode) =>
@@ -102,10 +109,13 @@ const compilerOptions: ts.CompilerOptions = {
 
 /** The parsed files that every version shares, such as `lib/` and the protocol. */
 const sharedSources = new Map<string, ts.SourceFile | undefined>();
+const sharedImports = ts.createModuleResolutionCache(process.cwd(), (path) => path, compilerOptions);
 
 /** Analyzes versions of one chapter's code. Each is a map from file names to text, which is never written to disk. */
 export class CodeAnalyzer {
   readonly #folder: string;
+  /** The latest programs, since most patches ask about the same solution. */
+  #programs: { readonly code: TextsByPath; readonly program: ts.Program }[] = [];
   readonly #sources = new Map<string, Map<string, ts.SourceFile>>();
   readonly #renames = new Map<ts.SourceFile, Map<ts.SourceFile, RenamedDeclaration[]>>();
 
@@ -138,7 +148,7 @@ export class CodeAnalyzer {
   rename(code: TextsByPath, file: string, renames: readonly RenamedDeclaration[]): string {
     const text = code.get(file) ?? "";
     if (renameWords(text, renames) === text) return text;
-    const checker = this.#createProgram(code).getTypeChecker();
+    const checker = this.#getProgram(code).getTypeChecker();
     const result = new MagicString(text);
     for (const node of listNodes(this.#parse(file, text)).filter(ts.isMemberName)) {
       const candidates = renames.filter(({ from }) => from === node.text);
@@ -157,7 +167,7 @@ export class CodeAnalyzer {
     code: TextsByPath,
     files: readonly string[],
   ): { kind: number; subject: string; message: string }[] {
-    const program = this.#createProgram(code);
+    const program = this.#getProgram(code);
     return files.flatMap((file) => {
       const source = this.#parse(file, code.get(file) ?? "");
       return [...program.getSyntacticDiagnostics(source), ...program.getSemanticDiagnostics(source)].map(
@@ -178,14 +188,29 @@ export class CodeAnalyzer {
     return source;
   }
 
+  #getProgram(code: TextsByPath): ts.Program {
+    const entry = this.#programs.find((each) => each.code === code) ?? {
+      code,
+      program: this.#createProgram(code),
+    };
+    this.#programs = [entry, ...this.#programs.filter((each) => each !== entry).slice(0, 3)];
+    return entry.program;
+  }
+
   #createProgram(code: TextsByPath): ts.Program {
     const own = new Map(
       [...code].map(([file, text]) => [resolve(this.#folder, file), this.#parse(file, text)]),
     );
     const host = ts.createCompilerHost(compilerOptions);
+    const fileExists = (path: string) => own.has(resolve(path)) || host.fileExists(path);
     return ts.createProgram([...own.keys()], compilerOptions, {
       ...host,
-      fileExists: (path) => own.has(resolve(path)) || host.fileExists(path),
+      resolveModuleNameLiterals: (literals, importer) =>
+        literals.map(({ text }) => {
+          // Which of the chapter's own files exist depends on the version.
+          const cache = own.has(resolve(importer)) && text.startsWith(".") ? undefined : sharedImports;
+          return ts.resolveModuleName(text, importer, compilerOptions, { ...host, fileExists }, cache);
+        }),
       getSourceFile(path, options) {
         if (own.has(resolve(path))) return own.get(resolve(path));
         if (!sharedSources.has(path)) sharedSources.set(path, host.getSourceFile(path, options));
