@@ -19,7 +19,7 @@ function findMutantLine(code: TextsByPath, { file, sourceLine, before }: ListedM
   );
 }
 
-/** Carries renames into equivalent-mutants.md. After any other edit to its line, a person must judge whether a mutant is still equivalent. */
+/** Carries renames into equivalent-mutants.md. After another edit to its line, a mutant may no longer be equivalent. */
 export function carryEquivalentMutants(
   analyzer: CodeAnalyzer,
   path: string,
