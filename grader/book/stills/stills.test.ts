@@ -1,4 +1,5 @@
 import { statSync } from "node:fs";
+import { basename, join } from "node:path";
 import { renderToString } from "preact-render-to-string";
 import { expect, test } from "vitest";
 import { readChapterText } from "#engine/course/chapter-text.ts";
