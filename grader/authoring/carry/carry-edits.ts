@@ -163,8 +163,8 @@ export function carryEdits(root: string, slug: string, update: boolean): Carried
   if (update) {
     for (const id of carried) markUnconfirmed(root, slug, id);
     writeChanges(root, original, changed);
-    saveWorkingVersion(root, slug);
   }
+  if (update || changed.size + failures.size === 0) saveWorkingVersion(root, slug);
   return {
     carried,
     paths: [...changed.keys()],

@@ -68,8 +68,11 @@ export function carryPatch(move: PatchMove): string {
   });
   const files = edits.map(({ file }) => file);
   const errors = analyzer.listErrors(tryEdits(after, edits) as TextsByPath, files);
-  // A wrong answer may have had type errors all along.
-  const oldErrors = errors.length > 0 ? analyzer.listErrors(patched, files) : [];
+  if (errors.length === 0) return section;
+  // A wrong answer may have had type errors all along. But the old code is checked against today's protocol, so an error
+  // that it has even without the patch comes from the edit.
+  const outdated = analyzer.listErrors(before, files).map(({ subject }) => subject);
+  const oldErrors = analyzer.listErrors(patched, files).filter(({ subject }) => !outdated.includes(subject));
   const count = (list: typeof errors, kind: number) => list.filter((error) => error.kind === kind).length;
   const added = errors.find(({ kind }) => count(errors, kind) > count(oldErrors, kind));
   if (!added) return section;

@@ -68,6 +68,13 @@ const listNamesakes = (nodes: readonly NamedNode[], node: NamedNode) =>
     (other) => other.name.text === node.name.text && ts.isTypeElement(other) === ts.isTypeElement(node),
   );
 
+/** A destructured name has no text of its own to compare, so this returns the value or the type that it is taken from. */
+function findSource(node: ts.Node): string | undefined {
+  if (!ts.isBindingElement(node)) return undefined;
+  const { initializer, type } = ts.walkUpBindingElementsAndPatterns(node);
+  return (initializer ?? type)?.getText();
+}
+
 function compareScopes(before: ts.Node, after: ts.Node): RenamedDeclaration[] {
   const [old = [], current = []] = [before, after].map((scope) =>
     listNodes(scope, isScope).filter(isDeclaration),
@@ -87,7 +94,10 @@ function compareScopes(before: ts.Node, after: ts.Node): RenamedDeclaration[] {
     const score = (other: NamedNode) =>
       describe(node) === describe(other) ? 1 : diceSimilarity(describe(node), describe(other));
     const [match] = [...added]
-      .filter((other) => other.kind === node.kind && score(other) >= minSimilarity)
+      .filter(
+        (other) =>
+          other.kind === node.kind && findSource(other) === findSource(node) && score(other) >= minSimilarity,
+      )
       .sort((a, b) => score(b) - score(a));
     if (!match) return [];
     added.delete(match);

@@ -7,6 +7,7 @@ import { formatStubFile } from "#engine/course/stub-file.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
+import { saveWorkingVersion } from "../carry/versions.ts";
 
 /** What happens in each example, by the name of its folder. */
 export const chapterExamples = new Map([
@@ -41,6 +42,8 @@ export function createChapter(root: string, slug: string, example: string): stri
   for (const [from, to] of Object.entries(destinations))
     copy(join(import.meta.dirname, "template", example, from), join(root, to));
   writeFileAtomic(suitePath(root, slug, "stubs.json"), formatStubFile(readStubs(root, slug)));
+  // Git doesn't have the example yet, and the author's first edit has to be carried into its patches.
+  saveWorkingVersion(root, slug);
   return Object.values(destinations);
 }
 

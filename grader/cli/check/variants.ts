@@ -7,7 +7,7 @@ import {
   findLuckySeeds,
   type VariantResult,
 } from "#authoring/check-variant.ts";
-import { deriveFailingTests } from "#authoring/failing-tests.ts";
+import { deriveFailingTests, readFailingTests } from "#authoring/failing-tests.ts";
 import { PassedParts } from "#authoring/passed-parts.ts";
 import { folders, projectRoot } from "#engine/course/paths.ts";
 import { commonAnomalies } from "#engine/course/rules.ts";
@@ -30,9 +30,13 @@ const listSeeds = (length: number) => Array.from({ length }, (_, i) => defaultSe
 export async function checkVariants(check: ChapterCheck, grader: Grader): Promise<void> {
   const { slug, parts, variantNames, luck } = check.request;
   checkPatches(grader.root, slug);
-  const variants = listVariants(grader.root, slug).filter(({ name, expect }) =>
-    variantNames.length > 0 ? variantNames.includes(name) : !expect || !parts || parts.includes(expect.part),
-  );
+  const variants = listVariants(grader.root, slug).filter(({ name, expect }) => {
+    if (variantNames.length > 0) return variantNames.includes(name);
+    // An edit to one part's code may have been carried into the wrong answers of another.
+    return (
+      !expect || !parts || parts.includes(expect.part) || isUnconfirmed(grader.root, slug, `wrong/${name}`)
+    );
+  });
   const results: VariantResult[] = [];
   for (const variant of variants.filter(({ kind }) => kind === "wrong"))
     results.push(await checkWrongAnswer(check, grader, variant));
@@ -78,6 +82,14 @@ async function checkWrongAnswer(
   const details = `\n${failedTest}\n${message}`;
   const { root } = grader;
   const doubt = findDoubt(root, result);
+  const usualTest = readFailingTests(root, variant.slug).get(variant.name) ?? failedTest;
+  if (isAsExpected && usualTest !== failedTest && isUnconfirmed(root, variant.slug, name)) {
+    check.fail(
+      `An edit was carried into ${name}, which used to fail "${usualTest}" first, and now fails another test.${details}\n` +
+        "Correct its patch. If the new test is right, delete its line from failing-tests.tsv, and run this again.",
+    );
+    return { ...result, isCaught: false };
+  }
   if (isAsExpected) {
     markConfirmed(root, variant.slug, name);
     const isNamed = check.request.variantNames.length > 0;

@@ -159,9 +159,36 @@ test("equivalent mutants follow a rename but no other edit, and a hint is named"
   ]);
 });
 
-test("Git is needed only once a patch is broken", () => {
+test("a name that is destructured from another value is no rename", () => {
+  edit("const total = tally.size + 1", "const { size: total } = tally");
+  stage();
+  edit("{ size: total } = tally", "{ size: known } = seen");
+  edit("return total", "return known");
+  edit("Start over", "Forget them");
+  expect(update().problems.join()).toContain("returns-early would give it an error");
+});
+
+test("a patch that uses a field which the protocol has lost needs a person", () => {
+  write(`exercises/${slug}/protocol.ts`, "export interface Tally { votes: number }");
+  edit(
+    "interface Tally {\n  size: number;\n}",
+    `import type { Tally } from "../../exercises/${slug}/protocol.ts";`,
+  );
+  stage();
+  edit("size", "votes");
+  edit("Start over", "Forget them");
+  expect(update().problems).toEqual([expect.stringContaining("Property 'size' does not exist")]);
+});
+
+test("without Git, an edit since a passing check is carried", () => {
   rmSync(join(root, ".git"), { recursive: true });
   expect(carryEdits(root, slug, false).problems).toEqual([]);
+  edit("Start over", "Forget them");
+  expect(update().carried).toEqual(["wrong/returns-early"]);
+});
+
+test("without Git or an earlier check, the error says what is missing", () => {
+  rmSync(join(root, ".git"), { recursive: true });
   edit("Start over", "Forget them");
   expect(update().problems).toEqual([expect.stringContaining("needs the old code from Git")]);
   expect(read(wrong)).toBe(patches);

@@ -18,11 +18,11 @@ beforeAll(async () => {
 });
 afterAll(() => grader.close());
 
-/** Updates a wrong answer that quotes "Old anomaly", and returns the output. */
-async function update(name: string, sum: string): Promise<string> {
+/** Updates a wrong answer that quotes an anomaly, and returns the output. */
+async function update(name: string, sum: string, anomaly = "Old anomaly"): Promise<string> {
   writeFileSync(
     path,
-    `## ${name}\n> Old anomaly\n\`\`\`diff add.ts\n-  return a + b;\n+  return ${sum};\n\`\`\`\n`,
+    `## ${name}\n> ${anomaly}\n\`\`\`diff add.ts\n-  return a + b;\n+  return ${sum};\n\`\`\`\n`,
   );
   const check = new ChapterCheck({ slug, update: true, luck: false, variantNames: [name], sample: 1 }, "");
   const lines: string[] = [];
@@ -45,4 +45,12 @@ test.each([
 test("another wrong answer is requoted", async () => {
   expect(await update("other", "a - b")).toContain("was requoted");
   expect(readFileSync(path, "utf8")).toContain("> Wrong sum");
+});
+
+test("a carried wrong answer that fails another test is reported, even with the same anomaly", async () => {
+  const record = join(path, "../failing-tests.tsv");
+  writeFileSync(record, "carried\tan old test\n");
+  markUnconfirmed(root, slug, "wrong/carried");
+  expect(await update("carried", "a - b", "Wrong sum")).toContain('used to fail "an old test"');
+  expect(readFileSync(record, "utf8")).toContain("an old test");
 });
