@@ -21,7 +21,7 @@ test.runIf(process.platform === "linux")(
     const npm = new Subprocess("sh", ["-c", 'sh -c "$0"; exit', script], {
       cwd: import.meta.dirname,
       env: { ...process.env, NODE: process.execPath, PROGRAM: program, MARK: mark },
-      stdio: ["ignore", "pipe", "inherit"],
+      stdio: ["ignore", "pipe", "pipe"],
     });
     const pid = Number(await waitForOutput(npm, /\d/));
     onTestFinished(() => killProcess(pid));

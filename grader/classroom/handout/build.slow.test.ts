@@ -117,8 +117,10 @@ describe.each(suiteModes)("a handout with --suites %s", (suites) => {
     const inEveryForm =
       /^grader\/suites\/path\.json$|^grader\/suites\/[^/]+\/((stubs|imports)\.json$|(scene|lab|store|substitute)\/(?!.*\.test\.ts$))/;
     const files = paths().filter((path) => path.startsWith("grader/suites/") && !inEveryForm.test(path));
-    const extensions = new Set(files.map((path) => path.split(".").at(-1)));
-    expect([...extensions].sort()).toEqual({ open: ["md", "ts"], sealed: ["sealed"], none: [] }[suites]);
+    const kinds = new Set(files.map((path) => path.split(path.endsWith(".json") ? "/" : ".").at(-1)));
+    expect([...kinds].sort()).toEqual(
+      { open: ["md", "reached-todos.json", "ts"], sealed: ["sealed"], none: [] }[suites],
+    );
   });
 
   test("contains the substitutes only in sealed form", () => {
