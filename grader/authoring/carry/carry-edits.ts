@@ -243,7 +243,11 @@ function explainMissingOrigin(
 function describeFailure(error: AuthoringError, patch: StoredPatch, written: readonly StoredPatch[]): string {
   const getLine = ({ location }: StoredPatch) => Number(location.split(":").at(-1));
   const shift = getLine(written.find(({ id }) => id === patch.id) ?? patch) - getLine(patch);
-  return error.message.replace(/(?<=^\S+\.md:)\d+/gm, (line) => String(Number(line) + shift));
+  const problems = error.problems.map((problem) => ({
+    ...problem,
+    location: problem.location.replace(/(?<=\.md:)\d+$/, (line) => String(Number(line) + shift)),
+  }));
+  return new AuthoringError(problems).message;
 }
 
 /** Lays code out as Biome does in the given folder. Code with a syntax error is returned as it is, and is reported later. */
