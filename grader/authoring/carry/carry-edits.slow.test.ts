@@ -1,6 +1,7 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
+import { folders } from "#engine/course/paths.ts";
 import { formatStubFile } from "#engine/course/stub-file.ts";
 import { runGit } from "#engine/variants/git-changes.ts";
 import { writeFileAtomic } from "#support/files.ts";
@@ -192,4 +193,19 @@ test("without Git or an earlier check, the error says what is missing", () => {
   edit("Start over", "Forget them");
   expect(update().problems).toEqual([expect.stringContaining("needs the old code from Git")]);
   expect(read(wrong)).toBe(patches);
+});
+
+test("an edit reaches the baseline of a file of exploits, and the exploits that patch it", () => {
+  const path = `${folders.exploits}/${slug}/tally.md`;
+  const exploits =
+    section("baseline", "-  return total;", "+  return total - 1;") +
+    section("cheats", "-  return total - 1;", "+  return total + seen.size;");
+  write(path, exploits);
+  commit();
+  edit("total", "sum");
+  expect(update()).toMatchObject({
+    carried: expect.arrayContaining(["exploits/tally/baseline", "exploits/tally/cheats"]),
+    problems: [],
+  });
+  expect(read(path)).toBe(exploits.replaceAll("total", "sum"));
 });

@@ -1,12 +1,13 @@
 /*
  * Carries edits to a chapter's code into the patches that quote it. A variant follows the solution or the alternative
- * that it patches, and a step follows the stubs and the steps before it.
+ * that it patches, and a step follows the stubs and the steps before it. An exploit of the sandbox follows the baseline
+ * of its file, which follows the solution.
  *
  * No patch records which code it was written for. That is taken to be the newest version that it fits, so patches of
  * different ages can share a file, and one that a person has already repaired is left alone.
  */
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import * as v from "@badrap/valita";
 import { folders, projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { joinStubLines } from "#engine/course/stub-file.ts";
@@ -83,8 +84,8 @@ class ChapterVersion {
     if (base === undefined) return this.solution;
     const own = selectFolder(this.#files, `${this.#suite}/${base}`);
     if (own.size > 0) return new Map([...this.solution, ...own]);
-    const alternative = this.patches.find((patch) => patch.id === base);
-    return alternative && tryEdits(this.solution, alternative.edits);
+    const basePatch = this.patches.find((patch) => patch.id === base);
+    return basePatch && tryEdits(this.solution, basePatch.edits);
   }
 }
 
@@ -106,7 +107,24 @@ function listPatches(slug: string, files: TextsByPath): StoredPatch[] {
         }));
       });
   });
-  return patches.sort((a, b) => Number(a.base !== undefined) - Number(b.base !== undefined));
+  return [...patches, ...listExploits(slug, files)].sort(
+    (a, b) => Number(a.base !== undefined) - Number(b.base !== undefined),
+  );
+}
+
+function listExploits(slug: string, files: TextsByPath): StoredPatch[] {
+  const folder = `${folders.exploits}/${slug}`;
+  return [...selectFolder(files, folder, ".md")].flatMap(([name, text]) => {
+    const path = `${folder}/${name}`;
+    const group = `exploits/${basename(name, ".md")}`;
+    return parsePatches(text, path).map((patch, i, [baseline]) => ({
+      ...patch,
+      id: `${group}/${patch.name}`,
+      base: i === 0 ? undefined : `${group}/${baseline?.name}`,
+      path,
+      isStep: false,
+    }));
+  });
 }
 
 /** Carries the edits into every patch of a chapter that needs it. Without `update`, it only says what would change. */

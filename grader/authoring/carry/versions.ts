@@ -18,6 +18,7 @@ export const maxVersions = 20;
 const listSources = (slug: string) => [
   `${folders.solutions}/${slug}`,
   ...["stubs.json", "steps", "right"].map((name) => `${folders.suites}/${slug}/${name}`),
+  `${folders.exploits}/${slug}`,
 ];
 
 /** Reads those of the given files and folders that exist. Paths are relative to the root. */

@@ -255,7 +255,7 @@ describeBook("the browser and the CLI give the same verdict", () => {
   ])("%s: a missing sync opens on the crash, with the lost write marked", async (slug, part, file, write) => {
     const texts = readFiles([solutionPath(projectRoot, slug)]);
     const edited =
-      texts[file]?.replace(new RegExp(`(${write.source})\\s+ctx\\.disk\\.sync\\(\\);.*`), "$1") ?? "";
+      texts[file]?.replace(new RegExp(`(${write.source}.*?)ctx\\.disk\\.sync\\(\\);`, "s"), "$1") ?? "";
     const { page } = await expectSameVerdict(slug, part, { ...texts, [file]: edited });
     await poll(() => readLines(page, "cause")).toEqual([expect.stringMatching(write)]);
     const marksAtOpening = await readLines(page, "current");

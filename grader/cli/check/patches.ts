@@ -1,5 +1,5 @@
 import { carryEdits } from "#authoring/carry/carry-edits.ts";
-import { projectRoot } from "#engine/course/paths.ts";
+import { folders, projectRoot } from "#engine/course/paths.ts";
 import { checkPatches } from "#engine/variants/variants.ts";
 import { pluralize } from "#lib/text";
 import type { ChapterCheck } from "./chapter-check.ts";
@@ -14,6 +14,11 @@ export function checkPatchesFit(check: ChapterCheck): void {
         [`Carried the edit into ${pluralize(carried.length, "patch", "patches")}:`, ...carried].join("\n"),
       );
     for (const path of paths) check.print(`${path} was updated.`);
+    if (paths.some((path) => path.startsWith(folders.exploits)))
+      check.print(
+        "No stage grades the exploits, since they need the sandbox. To do that:\n" +
+          "npx vitest run --config grader/vitest.config.ts --mode ci sandbox/exploits",
+      );
   } else if (paths.length > 0)
     check.fail(["These files quote code that has been edited:", ...paths, check.updateAdvice].join("\n"));
   if (staleQuotes.length > 0)

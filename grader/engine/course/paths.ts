@@ -18,6 +18,7 @@ export const folders = {
   lib: "lib",
   grader: "grader",
   suites: "grader/suites",
+  exploits: "grader/engine/runner/sandbox/exploits",
   book: "grader/book",
   optional: "grader/engine/build/optional",
   /** Everything that commands write: reports, caches, progress, backups and the clusters' data. Git ignores it. */

@@ -42,8 +42,12 @@ test.each([
   const base = solutionPath(projectRoot, slug);
   const folder = createTestFolder();
   const lines = readFileSync(join(base, file), "utf8").split("\n");
-  const index = lines.findIndex((line, i) => line.trim() === write && lines[i + 1]?.includes("sync()"));
-  writeFileSync(join(folder, file), lines.toSpliced(index + 1, 1).join("\n"));
+  const findNextStatement = (from: number) =>
+    lines.findIndex((line, i) => i > from && !line.trim().startsWith("//"));
+  const index = lines.findIndex(
+    (line, i) => line.trim() === write && lines[findNextStatement(i)]?.includes("sync()"),
+  );
+  writeFileSync(join(folder, file), lines.toSpliced(findNextStatement(index), 1).join("\n"));
   const { outcome } = await measureDiagnosis(grader, { slug, part, overlay: [folder, base], base: [base] });
   expect(outcome?.cause).toMatchObject({ file, line: index + 1, code: write, isConfirmed: true });
   expect(outcome?.suspects?.[0]).toEqual(outcome?.cause);
