@@ -209,3 +209,10 @@ test("an edit reaches the baseline of a file of exploits, and the exploits that 
   });
   expect(read(path)).toBe(exploits.replaceAll("total", "sum"));
 });
+
+test("a test's string is named if it quotes lost code, even across lines, but a comment isn't", () => {
+  const path = `${suite}/checks/tally.test.ts`;
+  write(path, '// It used to say "return total".\nsolution.replace("Start over.\\n  return total;", "");\n');
+  edit("total", "sum");
+  expect(update().staleQuotes).toEqual([`${path}:2: \`Start over.\``]);
+});

@@ -1,5 +1,6 @@
 /* Deals with what quotes a solution without being a patch: the list of equivalent mutants, documents and tests. */
 import { join } from "node:path";
+import { getLineNumber, getLiteralValue, tryParse, walk } from "#engine/compiler/ast.ts";
 import { listFiles } from "#engine/course/list-files.ts";
 import { folders } from "#engine/course/paths.ts";
 import { collapseCode, formatMutantName, normalizeSnippet } from "#engine/variants/mutants.ts";
@@ -105,18 +106,40 @@ export function findStaleQuotes(
     const text = readTextFile(join(root, path));
     const isDocument = path.endsWith(".md");
     if (!(path + text).includes(slug) || (!isDocument && !/solution/i.test(text))) return [];
-    return text.split("\n").flatMap((line, i) => {
-      const spans = [...line.matchAll(isDocument ? /(`)(.*?)`/g : /(["'`])(.*?)\1/g)].map(
-        ([, , span = ""]) => span,
-      );
-      const quote = [...spans, ...(isDocument ? [line.trim()] : [])].find(
-        (span) =>
-          span.length > 3 &&
-          hasQuote(old, span) &&
-          !hasQuote(current, span) &&
-          !(isDocument && hasQuote(stubs, span)),
-      );
-      return quote ? `${path}:${i + 1}: \`${quote.trim()}\`` : [];
-    });
+    const stale = (isDocument ? listDocumentQuotes(text) : listStrings(path, text)).filter(
+      ({ quote }) =>
+        quote.length > 3 &&
+        hasQuote(old, quote) &&
+        !hasQuote(current, quote) &&
+        !(isDocument && hasQuote(stubs, quote)),
+    );
+    return stale
+      .filter(({ line }, i) => line !== stale[i - 1]?.line)
+      .map(({ line, quote }) => `${path}:${line}: \`${quote.trim().split("\n")[0]}\``);
   });
+}
+
+interface PossibleQuote {
+  readonly line: number;
+  readonly quote: string;
+}
+
+/** Lists each line's code spans, and then the line itself, which may be in a code block. */
+function listDocumentQuotes(text: string): PossibleQuote[] {
+  return text.split("\n").flatMap((line, i) => {
+    const spans = line.split("`").filter((_, j) => j % 2 === 1);
+    return [...spans, line.trim()].map((quote) => ({ line: i + 1, quote }));
+  });
+}
+
+/** Lists a module's string literals, and the fixed parts of its templates. */
+function listStrings(path: string, text: string): PossibleQuote[] {
+  const strings: PossibleQuote[] = [];
+  const program = tryParse(text, { lang: path.endsWith(".tsx") ? "tsx" : "ts" });
+  if (!program) return [];
+  walk(program, (node) => {
+    const quote = node.type === "TemplateElement" ? node.value.cooked : getLiteralValue(node);
+    if (typeof quote === "string") strings.push({ line: getLineNumber(text, node.start), quote });
+  });
+  return strings;
 }
