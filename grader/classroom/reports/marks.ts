@@ -129,8 +129,8 @@ export function explainMark(mark: ChapterMark): string[] {
     );
     if (submission.hasOldPoints)
       sentences.push(
-        "These points come from release 2.0 of the course, which shared all of a part's points among its tests. " +
-          "Later releases have another rule, so they may show other points for the same code.",
+        "These points come from release 2.0 of the course, which had another rule for points. " +
+          "Later releases may show other points for the same code.",
       );
     if (extraPoints)
       sentences.push(`Optional parts add ${extraPoints} as extra credit, which makes ${rawPoints}.`);
