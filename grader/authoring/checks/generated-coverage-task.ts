@@ -39,12 +39,14 @@ export const generatedCoverageTask = defineTask<readonly string[], CoverageGaps>
     }
     // Only calls from generated runs count, and not those from the scripted tests that ran above.
     used.clear();
-    for (const { check } of checks) for (let seed = 1; seed <= 10; seed++) check(new Choices(seed));
+    const listUnused = () =>
+      exports.flatMap(([name, value]) => (typeof value === "function" && !used.has(name) ? [name] : []));
+    // Once every export has been called, more runs would only repeat the grading of the solution.
+    for (let seed = 1; seed <= 10 && listUnused().length > 0; seed++)
+      for (const { check } of checks) check(new Choices(seed));
     return {
       partsWithoutTests: parts.filter((part) => !checks.some((found) => found.part === part)),
-      unusedExports: exports.flatMap(([name, value]) =>
-        typeof value === "function" && !used.has(name) ? [name] : [],
-      ),
+      unusedExports: listUnused(),
     };
   },
 );
