@@ -28,6 +28,12 @@ export function warmUp(source?: SubmissionSource): void {
   if (source) spareWorker.send({ type: "precompile", source });
 }
 
+/** Stops the spare worker, if there is one, so that the next grading starts a new one. */
+export function discardSpareWorker(): void {
+  spareWorker?.terminate();
+  spareWorker = undefined;
+}
+
 /** What a worker loads. It is reused only for a job with the same `key`. */
 interface WorkerJob {
   readonly key: unknown;

@@ -9,7 +9,7 @@ import { canRerun } from "#engine/runner/score.ts";
 import { GradingSession } from "#engine/session/grading-session.ts";
 import { defaultRuns, defaultSeed } from "#engine/testkit/context/settings.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { BrowserWorkers, warmUp } from "./browser-workers.ts";
+import { BrowserWorkers, discardSpareWorker, warmUp } from "./browser-workers.ts";
 import { recordRunningTests } from "./crash-marker.ts";
 import type { BookSubmission, GradingRequest, GradingResult } from "./request.ts";
 import { WorkerClient, WorkerFailure } from "./worker-client.ts";
@@ -36,6 +36,7 @@ export async function grade(request: GradingRequest): Promise<GradingResult | un
   currentWorkers = workers;
   const details: FailureDetails = { reports: {}, printed: {} };
   let result: GradingResult | undefined;
+  let hasWorkerFailed = false;
   const publish = (verdict: ChapterVerdict) => {
     result = { verdict, reports: { ...details.reports }, printed: { ...details.printed } };
     if (!workers.isTerminated) request.onResult(result);
@@ -82,13 +83,18 @@ export async function grade(request: GradingRequest): Promise<GradingResult | un
       }
   } catch (error) {
     if (!(error instanceof WorkerFailure || error instanceof UsageError)) throw error;
+    hasWorkerFailed = error instanceof WorkerFailure;
     const outcome = result
       ? "couldn't shrink the failing runs"
       : "didn't finish, so your points are unchanged";
     if (!workers.isTerminated) request.onFailure(`The grader ${outcome}. ${error.message}`);
   } finally {
     if (workers.isTerminated) result = undefined;
-    else stopGrading(request.source);
+    else if (hasWorkerFailed) {
+      workers.terminate();
+      // A worker that starts now may fail in the same way, and only say so after the reader has chosen to retry.
+      discardSpareWorker();
+    } else stopGrading(request.source);
   }
   return result;
 }
