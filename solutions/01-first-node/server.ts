@@ -29,8 +29,8 @@ export class Server implements Node<ServerMessage> {
       ctx.send(from, { type: "Rejected", requestId });
       return;
     }
-    // Sync before replying, because a crash can fall between any two of these effects.
     ctx.disk.set(counter, value);
+    // Sync before replying, because a crash can fall between any two of these effects.
     ctx.disk.sync();
     ctx.send(from, { type: "Ok", requestId, value });
   }
