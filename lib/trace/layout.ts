@@ -1,5 +1,5 @@
 import type { DiskWrite } from "#lib/sim";
-import { pluralize } from "#lib/text";
+import { joinWords, pluralize } from "#lib/text";
 import type { FaultDescription } from "./fault-text.ts";
 import type { FoldedRepeats } from "./fold-repeats.ts";
 import { formatValue } from "./format-value.ts";
@@ -85,16 +85,30 @@ export class TraceLayout {
     );
     const msWidth = getWidth(({ row }) => row.ms);
     const whoWidth = getWidth(({ who }) => who);
+    const lostSubjects = this.#findLostSubjects(lines);
     return lines.map((line) => {
       const start = `${String(line.number).padStart(numberWidth)}  ${String(line.row.ms).padStart(msWidth)} ms`;
-      return [start, ...(line.who ? [line.who.padEnd(whoWidth)] : []), ...this.#formatColumns(line)].join(
-        "  ",
-      );
+      const who = line.who ? [line.who.padEnd(whoWidth)] : [];
+      return [start, ...who, ...this.#formatColumns(line, lostSubjects.get(line))].join("  ");
     });
   }
 
+  /** Finds the subjects that no line has room for, by the first witness that wrote them. A handler may write dozens. */
+  #findLostSubjects(lines: readonly EventLine[]): Map<EventLine, string[]> {
+    const { subjects, witnesses } = this.#input;
+    const shown = lines.flatMap((line) => [line.who, ...this.#formatColumns(line)]).join(" ");
+    const byLine = new Map<EventLine, string[]>();
+    for (const subject of subjects.filter((each) => !containsWord(shown, each))) {
+      const writesSubject = ({ kind, payload }: TraceRow) =>
+        kind === "write" && writeMentions(payload as DiskWrite, new Set([subject]));
+      const writer = lines.find((line) => witnesses.has(line) && line.effects.some(writesSubject));
+      if (writer) byLine.set(writer, [...(byLine.get(writer) ?? []), subject]);
+    }
+    return byLine;
+  }
+
   /** Returns the event, followed by those of its note and its mark that it has. */
-  #formatColumns(line: EventLine): string[] {
+  #formatColumns(line: EventLine, lostSubjects: readonly string[] = []): string[] {
     const { subjects, witnesses, marks, state } = this.#input;
     // The event that changed a followed value has to show why.
     const names = state && state.listPaths(line).length > 0 ? state.names : this.#input.names;
@@ -113,6 +127,9 @@ export class TraceLayout {
     return [
       what + source + this.#formatRepeats(line),
       note,
+      lostSubjects.length > 0
+        ? `its writes also mention ${joinWords(lostSubjects.map((subject) => formatValue(subject)))}`
+        : "",
       this.#formatMemory(line),
       isViolating ? this.#describeSecondAnswer(line.row) : "",
       marks.has(line) ? `← ${marks.get(line)}` : "",

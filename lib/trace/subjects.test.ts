@@ -238,3 +238,17 @@ test("a long write keeps its sync, and a second answer is pointed out", () => {
   trace.add("violation", 3, "", trace.send("n1", "c1", { type: "Vote", yes: true }, { cause }));
   expect(trace.explain(["t1"])).toMatch(/syncs\n.*already sent the Vote in event 2 {2}← violation$/s);
 });
+
+test("a handler that writes more subjects than its line has room for still names each of them", () => {
+  const trace = new SampleTrace();
+  const cause = trace.send("c1", "n1", { type: "Repair" });
+  const moves = [1, 2, 3, 4, 5, 6, 7].map((i) => `move${i}`);
+  for (const [i, id] of moves.entries()) {
+    const records = { [`group${i}`]: { id, from: "a".repeat(60), to: "b".repeat(60) } };
+    trace.add("write", 1, "n1", cause, undefined, { write: "set", records });
+  }
+  const text = trace.fail().explain(moves);
+  expect(moves.filter((id) => !text.includes(id))).toEqual([]);
+  expect(text).toMatch(/id: move1.*… {2}its writes also mention move[2-6].* and move7/);
+  expect(trace.explain(["move7"])).not.toContain("also mention");
+});
