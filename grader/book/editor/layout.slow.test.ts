@@ -19,13 +19,10 @@ let page: Page;
 
 const getButton = (name: string) => page.getByRole("button", { name, exact: true });
 
-/**
- * Lists the controls in the window, including the editor itself. It leaves out those whose number depends on the text or
- * on the reader's code: links in prose and in an event's description, a node's fields and a takeover's moves.
- */
+/** Lists the controls in the window, including the editor itself, apart from links in prose, a node's fields and a takeover's moves. */
 const listControls = `[...document.querySelectorAll("a[href], button, summary, input, select, textarea, [role=button], [role=textbox]")]
   .filter((element) => element.checkVisibility({ visibilityProperty: true }))
-  .filter((element) => !element.matches(".skip, .stage-item, .field-name, .run-link"))
+  .filter((element) => !element.matches(".skip, .stage-item, .field-name"))
   .filter((element) => !(element.matches(":is(.page, .brief, .verdict) a") && getComputedStyle(element).display === "inline"))
   .filter((element) => element.getBoundingClientRect().bottom > 0 && element.getBoundingClientRect().top < innerHeight)
   .map((element) => element.ariaLabel ?? element.textContent)`;
@@ -97,7 +94,7 @@ describeBook("the workbench on a small laptop", () => {
       await page.locator("#results:focus .player").waitFor();
       const findBottom = 'document.querySelector("#results .player").getBoundingClientRect().bottom';
       await expect.poll(() => page.evaluate(findBottom), { timeout: 60_000 }).toBeLessThanOrEqual(720);
-      await expectAtMostControls(17);
+      await expectAtMostControls(22);
       await expect.poll(() => listSeriousViolations(page, "#workspace")).toEqual([]);
     },
   );
