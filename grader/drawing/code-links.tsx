@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import type { SourceLine } from "#lib/sim";
+import { pluralize } from "#lib/text";
 import type { ExecutedCode, RecordedEvent } from "#lib/trace";
 import { toVisibleText } from "./visible-text.ts";
 
@@ -24,22 +25,38 @@ export function LineLink({ to, onClick }: { to: SourceLine | undefined; onClick(
   );
 }
 
+/** More functions than this would draw attention from the links to lines, so all but the first are folded. */
+const maxFunctions = 3;
+
 /** Links to each function that a handler or a call ran. */
 export function FunctionLinks(props: {
   executed: ExecutedCode | undefined;
   onClick(place: SourceLine): void;
 }) {
+  const [isOpen, setIsOpen] = useState(false);
   const functions = props.executed?.functions ?? [];
   if (functions.length === 0) return null;
+  const isLong = functions.length > maxFunctions;
+  const shown = isLong && !isOpen ? functions.slice(0, 1) : functions;
   return (
     <div class="function-links">
       Ran{" "}
-      {functions.map((place, i) => [
+      {shown.map((place, i) => [
         i > 0 && ", ",
         <button type="button" class="run-link" onClick={() => props.onClick(place)}>
           {toVisibleText(place.name)}
         </button>,
       ])}
+      {isLong && [
+        isOpen ? " " : " and ",
+        <button
+          type="button"
+          class={isOpen ? "run-link line-link" : "run-link"}
+          onClick={() => setIsOpen(!isOpen)}
+        >
+          {isOpen ? "show less" : pluralize(functions.length - 1, "other function")}
+        </button>,
+      ]}
     </div>
   );
 }

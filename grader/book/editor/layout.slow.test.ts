@@ -99,6 +99,24 @@ describeBook("the workbench on a small laptop", () => {
     },
   );
 
+  test("a long list of the functions that ran is folded, and opens from the keyboard", async () => {
+    await openWrongAnswer("12.1", "12-raft", "votes-for-several");
+    await getButton("Grade").click();
+    await waitForVerdict(page);
+    for (const link of await page.getByRole("link", { name: "Next: step" }).all()) await link.click();
+    await getButton("See the run").click();
+    const list = page.locator(".function-links");
+    const fold = list.getByRole("button", { name: /^\d+ other functions$/ });
+    await fold.waitFor({ timeout: 60_000 });
+    const foldedCount = Number.parseInt((await fold.textContent()) ?? "", 10);
+
+    await fold.press("Enter");
+    await list.locator(":focus", { hasText: "show less" }).waitFor();
+    expect(await list.locator("button:not(:focus)").count()).toBe(foldedCount + 1);
+    await getButton("resetElectionTimer").click();
+    await page.locator(".current-line", { hasText: "function resetElectionTimer" }).waitFor();
+  });
+
   test("a failure in a cluster can be taken over, and its position survives a hint and a grading", async () => {
     await openWrongAnswer("01.2", "01-first-node", "new-id-on-retry");
     await chooseFromMenu(page, "Grade the whole chapter");
