@@ -112,7 +112,7 @@ describeBook("the workbench on a small laptop", () => {
 
     await fold.press("Enter");
     await list.locator(":focus", { hasText: "show less" }).waitFor();
-    expect(await list.locator("button:not(:focus)").count()).toBe(foldedCount + 1);
+    await expect.poll(() => list.locator("button:not(:focus)").count()).toBe(foldedCount + 1);
     await getButton("resetElectionTimer").click();
     await page.locator(".current-line", { hasText: "function resetElectionTimer" }).waitFor();
   });
