@@ -132,7 +132,7 @@ describe("Step 3: The grace period", () => {
       anomalies.missingPurge.of(deletedKey),
       "graceMs is 0, and every replica acknowledges every write. " +
         `Expected delete ${deletedKey} to end in an immediate purge, but n1 sent n3 ${count || "no"} ` +
-        `PurgeTombstone messages and has ${formatRow(deleted)}. Only null disables purging`,
+        `PurgeTombstone ${count === 1 ? "message" : "messages"} and has ${formatRow(deleted)}. Only null disables purging`,
     );
   });
 
