@@ -3,6 +3,7 @@
  * looks like a slow network, so a suite that rejects them expects an action in one particular handler.
  */
 
+import { hashString } from "#lib/random";
 import { app, copyAndFreeze, type Node, type NodeId } from "#lib/sim";
 import {
   type AnyContext,
@@ -15,6 +16,7 @@ import {
 type AnyNode = Node<unknown, unknown>;
 
 const batchMs = 2;
+const holdMs = 4;
 const batchTimer = "batch";
 
 /** Holds back a node's syncs and messages, and releases them together from a timer. */
@@ -92,8 +94,56 @@ class QueueingNode implements AnyNode {
   }
 }
 
+/**
+ * Holds back about half of a node's messages, so that later ones overtake them. A node with group commit does this when it
+ * sends at once whatever doesn't depend on the next sync.
+ */
+class ReorderingNode implements AnyNode {
+  readonly inner: AnyNode;
+  outbox: EffectCall[] = [];
+
+  constructor(inner: AnyNode) {
+    this.inner = inner;
+  }
+
+  onStart(ctx: AnyContext): void {
+    this.inner.onStart?.(this.#intercept(ctx));
+  }
+
+  onMessage(ctx: AnyContext, from: NodeId, message: unknown): void {
+    this.inner.onMessage(this.#intercept(ctx), from, message);
+  }
+
+  onTimer(ctx: AnyContext, timer: unknown): void {
+    if (timer !== batchTimer) return this.inner.onTimer?.(this.#intercept(ctx), timer);
+    this.#flush(ctx);
+  }
+
+  #flush(ctx: AnyContext): void {
+    for (const call of this.outbox.splice(0)) performEffect(ctx, call);
+  }
+
+  #intercept(ctx: AnyContext): AnyContext {
+    return interceptEffects(ctx, ([path, args]) => {
+      const owesApp = this.outbox.some(([, [to]]) => to === app);
+      // Messages to the application are never lost or reordered, so a later write may record that one was delivered.
+      if (owesApp && path.startsWith("disk.")) this.#flush(ctx);
+      if (path !== "send" || args[0] === ctx.self) return performEffect(ctx, [path, args]);
+      // A hash decides, because a counter or a random choice would multiply the model checker's states.
+      const isHeld = (owesApp && args[0] === app) || hashString(JSON.stringify(args)) % 2 === 0;
+      if (!isHeld) return performEffect(ctx, [path, args]);
+      if (this.outbox.length === 0) ctx.setTimer(batchTimer, holdMs);
+      this.outbox.push([path, copyAndFreeze(args, "The node sent", () => "in a batch")]);
+    });
+  }
+}
+
 /** The ways to batch. */
-export const batchingStyles = { "group commit": GroupCommitNode, "queued input": QueueingNode };
+export const batchingStyles = {
+  "group commit": GroupCommitNode,
+  "queued input": QueueingNode,
+  "reordered output": ReorderingNode,
+};
 
 /** Returns a submission in which every node class, apart from the `exempt` ones, batches in the given style. */
 export function addBatching(

@@ -22,7 +22,7 @@ beforeAll(async () => {
 afterAll(() => grader.close());
 
 test.for(chapters)("the suites of %s accept nodes that batch their input or their output", async (slug) => {
-  for (const wrapper of ["group commit", "queued input"] as const) {
+  for (const wrapper of ["group commit", "queued input", "reordered output"] as const) {
     const parts = await gradeWrapped(grader, slug, { wrapper, runs: 20 });
     const failures = parts.flatMap(({ tests }) =>
       tests.map(formatTestMessage).filter((message) => message !== ""),

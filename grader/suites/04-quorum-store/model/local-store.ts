@@ -28,7 +28,13 @@ export interface Commitment {
   /** The last incarnation that is known to have had the row. */
   incarnation: number;
   /** The older rows that have reached that incarnation since it last showed the row. They may have replaced it. */
-  threats: Row[];
+  threats: Threat[];
+}
+
+interface Threat {
+  readonly row: Row;
+  /** Whether the node had received the row before. If so, a crash that loses the newer row could bring this one back. */
+  readonly isRepeat: boolean;
 }
 
 /** A row that the node ought to have stored, but hasn't vouched for. No other rule may assume that it did. */
@@ -92,13 +98,14 @@ export class LocalStore {
   }
 
   learn(row: Row): void {
-    if (!this.knows(row)) this.#get(row.key).known.push(toRow(row));
+    const isRepeat = this.knows(row);
+    if (!isRepeat) this.#get(row.key).known.push(toRow(row));
     const commitment = this.getCommitment(row.key);
     if (
       commitment?.incarnation === this.#setup.node.incarnation &&
       isOlder(row.version, commitment.row.version)
     )
-      commitment.threats.push(row);
+      commitment.threats.push({ row, isRepeat });
   }
 
   knows(row: Row): boolean {
@@ -261,7 +268,7 @@ export class LocalStore {
     }
     const outcome = describeOutcome(row, actual);
     const proof = [{ ...row }, { sender: self, key: row.key, version: row.version }];
-    if (!anomaly && actual && threats.some((threat) => rowsEqual(threat, actual)))
+    if (!anomaly && actual && threats.some((threat) => rowsEqual(threat.row, actual)))
       fail(
         anomalies.regressedReplica.citing(...proof, { ...actual }).of(row.key, self),
         `${commitment.describe()}, and then let an older write replace ` +
@@ -300,6 +307,8 @@ export class LocalStore {
     this.#openWrites.clear();
     for (const state of this.#keys.values()) {
       state.expectations = state.expectations.filter(({ survivesCrash }) => survivesCrash);
+      const { commitment } = state;
+      if (commitment) commitment.threats = commitment.threats.filter(({ isRepeat }) => !isRepeat);
       for (const period of state.gracePeriods) period.latestMs = undefined;
     }
   }

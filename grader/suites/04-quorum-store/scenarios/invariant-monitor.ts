@@ -6,6 +6,8 @@ import type {
   Message,
   ReadReply,
   ReplicaConfig,
+  ReplicaRead,
+  ReplicaReadReply,
   Row,
   Version,
   WriteReply,
@@ -30,7 +32,7 @@ interface ObservedRow {
   readonly how: string;
   /** Whether the replica has crashed since it last showed this version. */
   hasCrashed: boolean;
-  /** The older versions that it acknowledged after that, and before any crash. */
+  /** The older versions that it first acknowledged after that, and before any crash. */
   threats: Version[];
 }
 
@@ -51,6 +53,11 @@ export class InvariantMonitor {
   /** The nodes that have acknowledged each key and version. */
   readonly #holders = new Map<string, Set<NodeId>>();
   readonly #known = new Map<string, ObservedRow>();
+  /**
+   * What each replica had shown when each of its unanswered reads arrived, oldest first. A reply may wait in a batch while
+   * the ack of a later write leaves, so it need only be as new as that.
+   */
+  readonly #openReads = new Map<string, (ObservedRow | undefined)[]>();
 
   constructor(config: ReplicaConfig, history: KeyHistory) {
     this.#config = config;
@@ -73,16 +80,26 @@ export class InvariantMonitor {
 
   #watch(event: SimEvent): void {
     if (event.inApp) return;
-    if (event.kind === "restart")
-      for (const [name, known] of this.#known) if (name.startsWith(`${event.node} `)) known.hasCrashed = true;
+    if (event.kind === "restart") this.#onRestart(event.node);
+    const received = event.message as Message | undefined;
+    if (received?.type === "ReplicaRead") {
+      const name = readKeyOf(event.node, event.from as NodeId, received);
+      const known = this.#known.get(`${event.node} ${received.key}`);
+      this.#openReads.set(name, [...(this.#openReads.get(name) ?? []), known]);
+    }
     for (const effect of event.effects) {
       if (effect.effect !== "send") continue;
       const message = effect.message as Message;
-      if (effect.to !== app) this.#onPeerMessage(event.node, message);
+      if (effect.to !== app) this.#onPeerMessage(event.node, effect.to, message);
       else if (message.type === "WriteReply" || message.type === "ReadReply") {
         this.#onClientReply(event.node, message);
       }
     }
+  }
+
+  #onRestart(node: NodeId): void {
+    for (const [name, known] of this.#known) if (name.startsWith(`${node} `)) known.hasCrashed = true;
+    for (const name of this.#openReads.keys()) if (name.startsWith(`${node} `)) this.#openReads.delete(name);
   }
 
   #onClientReply(node: NodeId, reply: WriteReply | ReadReply): void {
@@ -98,14 +115,14 @@ export class InvariantMonitor {
     this.#repliedIds.add(reply.id);
   }
 
-  #onPeerMessage(node: NodeId, message: Message): void {
+  #onPeerMessage(node: NodeId, to: NodeId, message: Message): void {
     switch (message.type) {
       case "ReplicaWrite":
       case "Hint":
         return this.#onRow(node, message);
       case "ReplicaReadReply":
         if (message.row) this.#onRow(node, message.row);
-        return this.#onReadResponse(node, message.key, message.row);
+        return this.#onReadResponse(node, to, message);
       case "ReplicaWriteAck":
         return this.#onAck(node, message.key, message.version);
       case "HintAck":
@@ -177,8 +194,9 @@ export class InvariantMonitor {
   }
 
   #onAck(node: NodeId, key: string, version: Version): void {
-    this.#holdersOf(key, version).add(node);
-    this.#recordRow(node, key, version, "acknowledged");
+    const holders = this.#holdersOf(key, version);
+    if (!holders.has(node)) this.#recordRow(node, key, version, "acknowledged");
+    holders.add(node);
   }
 
   #recordRow(node: NodeId, key: string, version: Version, how: string): void {
@@ -187,8 +205,10 @@ export class InvariantMonitor {
     if (!known || isOlder(known.version, version)) {
       const value = this.#values.get(versionKeyOf(key, version));
       this.#known.set(name, { version, value, how, hasCrashed: false, threats: [] });
-    } else if (how === "returned") Object.assign(known, { hasCrashed: false, threats: [] });
-    else if (!known.hasCrashed) known.threats.push(version);
+    } else if (how === "acknowledged") {
+      if (!known.hasCrashed) known.threats.push(version);
+    } else if (versionsEqual(known.version, version))
+      Object.assign(known, { hasCrashed: false, threats: [] });
   }
 
   #recordHint(node: NodeId, key: string, version: Version): void {
@@ -196,12 +216,13 @@ export class InvariantMonitor {
     if (isOlder(this.#newestHints.get(name), version)) this.#newestHints.set(name, version);
   }
 
-  #onReadResponse(node: NodeId, key: string, row: Row | null): void {
+  #onReadResponse(node: NodeId, to: NodeId, reply: ReplicaReadReply): void {
+    const { key, row } = reply;
     if (!this.#config.replicas.includes(node)) {
       if (row) this.#recordHint(node, key, row.version);
       return;
     }
-    const known = this.#known.get(`${node} ${key}`);
+    const known = this.#openReads.get(readKeyOf(node, to, reply))?.shift();
     if (known && isOlder(row?.version, known.version)) {
       if (row === null && this.#mayBePurged(key, known.version)) return;
       const now = row ? `${formatValueOrNull(row.value)}, version ${formatVersion(row.version)}` : "no row";
@@ -300,6 +321,10 @@ export class InvariantMonitor {
       this.#report(isResurrection ? anomalies.resurrection : anomalies.staleRead, text, key, write.id, id);
     }
   }
+}
+
+function readKeyOf(replica: NodeId, reader: NodeId, { opId, key }: ReplicaRead | ReplicaReadReply): string {
+  return `${replica} ${reader} ${opId} ${key}`;
 }
 
 function versionKeyOf(key: string, { counter, node }: Version): string {

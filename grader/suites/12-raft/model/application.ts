@@ -95,7 +95,7 @@ export class ApplicationRules {
     const { log, members, term } = leader;
     const summarize = () =>
       `${self} appended ${describeEntry(entry)} at index ${log.length + 1} in term ${term}`;
-    if (leader.isOver)
+    if (leader.hasEnded)
       fail(
         anomalies.missedStepDown.of(self),
         `${summarize()}. Expected it to have stepped down${leader.endReason && `, because ${leader.endReason}`}`,

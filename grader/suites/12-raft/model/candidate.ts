@@ -124,7 +124,8 @@ export class CandidateRules {
         `${self} is the leader of term ${state.ownTerm?.term}, but it ${action}. Expected a leader to have no election timeout`,
       );
     if (state.ownTerm) state.ownTerm.isOver = true;
-    if (!(term > state.minTerm && term <= state.maxTerm + 1)) {
+    const isNextTerm = term > state.minTerm ? term <= state.maxTerm + 1 : state.hasJustLeft(term - 1);
+    if (!isNextTerm) {
       const mistake =
         term > state.minTerm || term <= state.sentTerm ? anomalies.wrongTerm : anomalies.ignoredTerm;
       fail(
@@ -174,6 +175,16 @@ export class CandidateRules {
     return election;
   }
 
+  /** Returns whether the server may have started an election for `term`, and still be holding all of its requests. */
+  mayHaveJustStarted(term: number): boolean {
+    const state = this.#state;
+    const { node, config } = state;
+    if (!node.mayBeHoldingMessages || state.isLeading || state.votes.has(term)) return false;
+    if (term <= state.minTerm || term > state.maxTerm + 1) return false;
+    if (config.preVote) return this.#getOpenPreVote(term) !== undefined;
+    return node.nowMs - this.#earliestReset.atMs >= config.electionMinMs;
+  }
+
   /** Returns the PreVote in progress for `term`, unless a leader has interrupted it. */
   #getOpenPreVote(term: number): Poll | undefined {
     const poll = this.preVote;
@@ -183,6 +194,8 @@ export class CandidateRules {
   onRequest(to: NodeId, request: RequestVote | PreVote): void {
     const state = this.#state;
     const { type, term } = request;
+    // A PreVote changes nothing, so there is nothing to learn from one that a later term has overtaken.
+    if (type === "PreVote" && state.hasJustLeft(term - 1)) return;
     const log = state.logs.findLast(({ entries }) => compareLogs(request, getLastEntry(entries)) === 0);
     if (!log) {
       const isOverstated = state.logs.every(({ entries }) => compareLogs(request, getLastEntry(entries)) > 0);
@@ -205,8 +218,9 @@ export class CandidateRules {
     poll.asked.add(to);
     if (poll.asked.size > 1) return;
     const listMissing = () => members.filter((id) => id !== self && !poll.asked.has(id));
+    const senderTerm = type === "PreVote" ? term - 1 : term;
     state.expectSoon(
-      () => listMissing().length === 0 || state.maxTerm > term || state.mayBeLeading,
+      () => listMissing().length === 0 || state.maxTerm > senderTerm || state.mayBeLeading,
       () => anomalies.omittedMember.of(self, ...listMissing()),
       () =>
         `the latest configuration in ${self}'s log is ${listIds(members)}. Expected it to send ` +

@@ -1,4 +1,4 @@
-import { fail } from "#engine/testkit/index.ts";
+import { AssertionFailure, fail } from "#engine/testkit/index.ts";
 import { app, type Effect, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { RaftMessage } from "#protocol/12-raft";
@@ -14,6 +14,8 @@ import type { ServerState } from "./state.ts";
 import { VoterRules } from "./voter.ts";
 
 const reportTypes = ["Refused", "BecameLeader", "Apply", "ApplyConfiguration", "Restore"];
+
+const isReply = (type: RaftMessage["type"]) => type.endsWith("Reply");
 
 /** The contract of a Raft server. It hands everything that happens to the rules for the role concerned. */
 export class RaftContract {
@@ -129,16 +131,53 @@ export class RaftContract {
         `${self} sent ${formatValue(message)} to ${to === app ? "its application" : to}. ` +
           "Expected reports to go to the application, and RPCs to other servers",
       );
-    const term = readSenderTerm(message);
     // An election must be recorded before its term can be accepted.
     if (message.type === "RequestVote" || message.type === "PreVote") this.candidate.onRequest(to, message);
     if (message.type === "BecameLeader") this.#onBecameLeader(message.term);
-    const { sentTerm, minTerm } = this.#state;
-    if (term !== undefined && term < minTerm) this.#state.revealTerm(message.type, term);
+    try {
+      this.#checkSend(to, message);
+    } catch (error) {
+      if (!(error instanceof AssertionFailure) || !this.#tryUnseenElection(to, message, error)) throw error;
+    }
+  }
+
+  #checkSend(to: NodeId, message: RaftMessage): void {
+    const state = this.#state;
+    const term = readSenderTerm(message);
+    if (term === undefined) return this.#checkMessage(to, message);
+    const isOvertaken = this.#isOvertaken(to, message, term);
+    if (term < state.minTerm && !isOvertaken) state.revealTerm(message.type, term);
     this.#checkMessage(to, message);
-    if (term === undefined) return;
-    if (term > sentTerm || message.type === "RequestVoteReply") this.#disk.onSend(to, message, term);
-    this.#state.revealTerm(message.type, term);
+    if (term > state.sentTerm || message.type === "RequestVoteReply") this.#disk.onSend(to, message, term);
+    if (!isOvertaken) state.revealTerm(message.type, term);
+  }
+
+  /** Returns whether a message may have been waiting in a batch while one from a later term left. */
+  #isOvertaken(to: NodeId, { type }: RaftMessage, term: number): boolean {
+    const state = this.#state;
+    if (!state.hasJustLeft(term)) return false;
+    // A request that arrived after the later term had shown must be answered in that term.
+    return !isReply(type) || state.recent.some(({ from, minTerm }) => from === to && minTerm <= term);
+  }
+
+  /**
+   * Returns whether a reply is right if the server has just become a candidate, and the reply has overtaken its
+   * RequestVotes. Unless one of those follows in time, `failure` is reported after all.
+   */
+  #tryUnseenElection(to: NodeId, reply: RaftMessage, failure: AssertionFailure): boolean {
+    const state = this.#state;
+    const term = readSenderTerm(reply);
+    if (term === undefined || !isReply(reply.type) || !this.candidate.mayHaveJustStarted(term)) return false;
+    state.allowTerm(term);
+    this.#voter.castVote(term, self);
+    try {
+      this.#checkSend(to, reply);
+    } catch {
+      return false;
+    }
+    const hasAsked = () => this.candidate.election?.term === term;
+    state.expectSoon(hasAsked, failure.anomaly, () => failure.details.description ?? failure.message);
+    return true;
   }
 
   #onBecameLeader(term: number): void {

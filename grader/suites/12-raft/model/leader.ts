@@ -57,6 +57,11 @@ export class LeaderRules implements OwnTerm {
       if (!members.includes(id)) follower.rememberedMs = Number.NEGATIVE_INFINITY;
   }
 
+  /** Whether the term is over, and the server can't still be holding anything from it in a batch. */
+  get hasEnded(): boolean {
+    return this.isOver && !this.#state.hasJustLeft(this.term);
+  }
+
   #getFollower(id: NodeId): FollowerProgress {
     return this.#followers.get(id) as FollowerProgress;
   }
@@ -98,7 +103,7 @@ export class LeaderRules implements OwnTerm {
 
   onRequest(to: NodeId, request: AppendEntries | InstallSnapshot): void {
     const state = this.#state;
-    if (this.isOver)
+    if (this.hasEnded)
       fail(
         anomalies.missedStepDown.of(self),
         `${self} is still sending ${request.type} for term ${this.term}. Expected it to have stepped down, because ${this.endReason}`,
@@ -151,7 +156,7 @@ export class LeaderRules implements OwnTerm {
         anomalies.prematureCommit.of(self),
         `${self} sent leaderCommit ${leaderCommit}, but ${this.describeReplicas(leaderCommit)}. Expected at most ${state.maxCommit}`,
       );
-    if (!(leaderCommit >= Math.min(state.minCommit, getEndIndex(request))))
+    if (!this.isOver && !(leaderCommit >= Math.min(state.minCommit, getEndIndex(request))))
       fail(
         anomalies.staleCommitIndex.of(self),
         `${self} leads term ${this.term}, and knows that entry ${state.minCommit} is committed. ` +

@@ -76,6 +76,10 @@ export class ServerState {
   changedMs = 0;
   #maxSettledTerm = 0;
   #maxRecentTerm = 0;
+  /** The highest term that a settled input has forced on the server. */
+  #minSettledTerm = 0;
+  /** Each recent time at which a message raised `minTerm`, with its value until then. */
+  #termChanges: { readonly atMs: number; readonly previousTerm: number }[] = [];
 
   constructor(setup: RaftSetup, node: NodeDriver<RaftMessage>, cluster: PeerCluster) {
     this.setup = setup;
@@ -173,12 +177,13 @@ export class ServerState {
     this.recent = this.recent.slice(settled.length);
     // A RequestVote may be ignored. If it isn't, the reply reveals the new term.
     for (const input of settled)
-      if (input.message.type !== "RequestVote") this.adoptTerm(this.#readTerm(input));
+      if (input.message.type !== "RequestVote") this.#adoptTerm(this.#readTerm(input));
     this.#maxRecentTerm = this.recent.reduce((max, input) => Math.max(max, this.#readTerm(input)), 0);
     return settled;
   }
 
-  adoptTerm(term: number): void {
+  #adoptTerm(term: number): void {
+    this.#minSettledTerm = Math.max(this.#minSettledTerm, term);
     this.minTerm = Math.max(this.minTerm, term);
     this.allowTerm(term);
   }
@@ -187,7 +192,18 @@ export class ServerState {
     this.#maxSettledTerm = Math.max(this.#maxSettledTerm, term);
   }
 
-  /** Checks the term of an outgoing message, which then shows exactly where the server stands. */
+  /**
+   * Returns whether the server has left `term` so recently that it may still be holding a message from that term in a
+   * batch. To its peers, such a message is one that the network delayed.
+   */
+  hasJustLeft(term: number): boolean {
+    const change = this.#termChanges.find(({ atMs }) => atMs >= this.node.nowMs - maxBatchMs);
+    return (
+      term < this.minTerm && term >= Math.max(change?.previousTerm ?? this.minTerm, this.#minSettledTerm)
+    );
+  }
+
+  /** Checks the term of an outgoing message that hasn't been overtaken, and so shows where the server stands. */
   revealTerm(type: string, term: number): void {
     if (!(term >= this.minTerm)) {
       const [anomaly, evidence] =
@@ -212,6 +228,11 @@ export class ServerState {
           `or had a reason to adopt it. Expected at most term ${this.maxTerm}${note}`,
       );
     }
+    if (term > this.minTerm) {
+      const { nowMs } = this.node;
+      this.#termChanges = this.#termChanges.filter(({ atMs }) => atMs >= nowMs - maxBatchMs);
+      this.#termChanges.push({ atMs: nowMs, previousTerm: this.minTerm });
+    }
     this.sentTerm = term;
     this.minTerm = term;
     this.#maxSettledTerm = term;
@@ -221,6 +242,8 @@ export class ServerState {
   crash(): void {
     this.#maxSettledTerm = this.maxTerm + 1;
     this.#maxRecentTerm = 0;
+    this.#minSettledTerm = 0;
+    this.#termChanges = [];
     this.minTerm = this.sentTerm;
     this.recent = [];
     this.ownTerm = undefined;

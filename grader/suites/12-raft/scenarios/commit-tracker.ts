@@ -104,7 +104,8 @@ export class CommitTracker {
   /** Records a new leader, and checks Leader Completeness. */
   onBecameLeader(server: ServerMirror, term: number): LogViolation | undefined {
     server.onSend(term);
-    server.leaderTerm = term;
+    // The server may have been deposed while this report waited in a batch.
+    if (term === server.term) server.leaderTerm = term;
     if (!this.#leaders.includes(server)) this.#leaders.push(server);
     // By Log Matching (invariant 3), a leader that has the last committed entry has all earlier ones too.
     for (let index = this.lastIndex; index > 0; index--) {

@@ -1,4 +1,4 @@
-import { agreement, describeFact, type Fact, labelProperty, type SafetyProperty } from "#lib/check";
+import { agreement, describeFact, type Fact, type SafetyProperty } from "#lib/check";
 import type { Anomaly, NodeId } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
 import { anomalies } from "../rules.ts";
@@ -110,37 +110,9 @@ function deriveAppliedFact(node: NodeId, message: RaftMessage): Fact | undefined
   }
 }
 
-/**
- * A server never sends a lower term than before. PreVote is exempt, because the term that it proposes may never start.
- */
-function monotonicTerms(): SafetyProperty {
-  const termFact = memoizeLastFact((node, term, type) => {
-    return { key: node, value: term, text: `${node} sent ${type} for term ${term}` };
-  });
-  return {
-    ...labelProperty(anomalies.termRegression),
-    deriveFacts(action): Fact | undefined {
-      if (action.kind !== "send" && action.kind !== "notify") return undefined;
-      const message = action.message as RaftMessage;
-      const term = readSenderTerm(message);
-      return term === undefined ? undefined : termFact(action.node, term, message.type);
-    },
-    check(fact, known) {
-      for (const before of known(fact.key)) {
-        if ((before.value as number) > (fact.value as number))
-          return {
-            anomaly: anomalies.termRegression.of(fact.key),
-            text: `${describeFact(before)}, and later ${describeFact(fact)}.`,
-          };
-      }
-      return undefined;
-    },
-  };
-}
-
 /** Returns the invariants that depend only on messages, which both the simulator and the model checker can check. */
 export function messageInvariants(): SafetyProperty[] {
-  return [electionSafety(), oneVotePerTerm(), monotonicTerms(), stateMachineSafety()];
+  return [electionSafety(), oneVotePerTerm(), stateMachineSafety()];
 }
 
 /** Returns the sender's current term, if the message reveals it. */

@@ -12,6 +12,7 @@ import { anomalies } from "../rules.ts";
 import { CommitTracker } from "./commit-tracker.ts";
 import { batchDelayMs } from "./config.ts";
 import { DurabilityChecker } from "./durability.ts";
+import { readSenderTerm } from "./invariants.ts";
 import { describeEntry, type LogViolation, traceFilter } from "./log-violation.ts";
 import { ServerMirror } from "./server-mirror.ts";
 
@@ -60,6 +61,7 @@ export class ClusterObserver {
     const { node, kind, message, from, effects, ms } = event;
     const server = this.servers.get(node);
     if (!server) return undefined;
+    server.termOrder.onEvent(event);
     if (kind === "crash") {
       server.crash(sim.disk(node));
       return undefined;
@@ -84,7 +86,7 @@ export class ClusterObserver {
         server.sync();
       } else if (effect.effect === "send") {
         const outgoing = effect.message as RaftMessage;
-        violation ??= this.#onSend(server, effect.to, outgoing, event.index);
+        violation ??= this.#onSend(server, effect.to, outgoing, event);
       }
     }
     if ((message as RaftMessage | undefined)?.type !== "AppendEntries") return violation;
@@ -93,8 +95,10 @@ export class ClusterObserver {
     return violation;
   }
 
-  #onSend(server: ServerMirror, to: NodeId, message: RaftMessage, event: number): LogViolation | undefined {
-    const violation = this.#durability.onSend(server, to, message, event);
+  #onSend(server: ServerMirror, to: NodeId, message: RaftMessage, event: SimEvent): LogViolation | undefined {
+    const term = readSenderTerm(message);
+    const regression = term === undefined ? undefined : server.termOrder.onSend(message.type, term, event.ms);
+    const violation = regression ?? this.#durability.onSend(server, to, message, event.index);
     if (to !== app) return violation;
     switch (message.type) {
       case "BecameLeader":
