@@ -7,6 +7,7 @@ import {
   checkTransactionCrashes,
   deposit,
   duplicateRuns,
+  lateDuplicateRuns,
   lateSyncRuns,
   listLifecycleRuns,
   outcomeRuns,
@@ -69,7 +70,10 @@ describe("Step 4: Hear it twice, do it once", () => {
     checkParticipantRuns(work, { ...withoutFaults, accountCount: 2 }, duplicateRuns);
     checkParticipant(work, { faults: "network", asks: "nobody" }, 40);
     checkOldCommits("network", 60);
-    checkParticipantRuns(work, { ...withoutFaults, accountCount: 2 }, [repeatedCommitRun]);
+    checkParticipantRuns(work, { ...withoutFaults, accountCount: 2 }, [
+      repeatedCommitRun,
+      ...lateDuplicateRuns,
+    ]);
   });
 });
 

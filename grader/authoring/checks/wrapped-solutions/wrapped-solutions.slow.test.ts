@@ -21,15 +21,18 @@ beforeAll(async () => {
 });
 afterAll(() => grader.close());
 
-test.for(chapters)("the suites of %s accept nodes that batch their input or their output", async (slug) => {
-  for (const wrapper of ["group commit", "queued input", "reordered output"] as const) {
-    const parts = await gradeWrapped(grader, slug, { wrapper, runs: 20 });
-    const failures = parts.flatMap(({ tests }) =>
-      tests.map(formatTestMessage).filter((message) => message !== ""),
-    );
-    expect(failures, wrapper).toEqual([]);
-  }
-});
+test.for(chapters)(
+  "the suites of %s accept nodes that batch their input or their output, in any order",
+  async (slug) => {
+    for (const wrapper of ["group commit", "queued input", "reordered output"] as const) {
+      const parts = await gradeWrapped(grader, slug, { wrapper, runs: 20 });
+      const failures = parts.flatMap(({ tests }) =>
+        tests.map(formatTestMessage).filter((message) => message !== ""),
+      );
+      expect(failures, wrapper).toEqual([]);
+    }
+  },
+);
 
 /** Returns the weight of the tests that pass. The points are lower, and would hide how many a lookup table passes. */
 function computeFullValue({ rubric, tests, points }: PartVerdict): number {

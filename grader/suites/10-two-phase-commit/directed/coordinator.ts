@@ -140,6 +140,10 @@ export function checkCommitPoint(work: Exercise, hasInquiries: boolean): void {
           }
         },
         run,
+        query(c, node) {
+          if (hasInquiries) inquire(c, node);
+          voteAll(c, node);
+        },
         finish(c, node) {
           if (hasInquiries) inquire(c, node);
           voteAll(c, node);

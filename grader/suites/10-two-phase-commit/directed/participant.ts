@@ -7,6 +7,7 @@ import {
   type NodeDriver,
   type NodeRun,
   vary,
+  waitLong,
 } from "#engine/testkit/index.ts";
 import type { Action, Exercise, ParticipantMessage, Work } from "#protocol/10-two-phase-commit";
 import { ParticipantModel, type ParticipantOptions } from "../model/participant.ts";
@@ -178,6 +179,17 @@ export const duplicateRuns = outcomes.flatMap((outcome) =>
   ),
 );
 
+export const lateDuplicateRuns = listRunsOfEachWork(
+  (name) => `the Prepare and the Commit of ${name} arrive again a week after the commit`,
+  (p1, node, txn) => {
+    const steps = [() => p1.prepare(txn), () => p1.sendOutcome(txn, "commit")];
+    for (const step of [...steps, () => waitLong(node), ...steps]) {
+      step();
+      node.settle();
+    }
+  },
+);
+
 /** Repeats the latest Commit, which `app` must not hear of again. The other minor rules stay out of the steps. */
 function repeatCommit(p1: ParticipantModel, node: NodeDriver<ParticipantMessage>): void {
   node.gradesMinorRules = true;
@@ -197,10 +209,14 @@ export const repeatedCommitRun: ParticipantRun = {
   },
 };
 
-/** Exposes a sync that follows its message. The crash loses every unsynced write, so the writes needn't be atomic yet. */
-export const lateSyncRuns = (["Vote", "Ack", "Decided"] as const).flatMap((type) =>
-  listRunsOfEachWork(
-    (name) => `p1 crashes as soon as it has sent its ${type} for ${name}`,
+/** Crashes p1 just after its first message of this type. With `isRepeated`, the request for it arrives twice at once. */
+function listLateSyncRuns(type: "Vote" | "Ack" | "Decided", isRepeated: boolean): ParticipantRun[] {
+  const request = type === "Vote" ? "Prepare" : "Commit";
+  return listRunsOfEachWork(
+    (name) =>
+      isRepeated
+        ? `the ${request} of ${name} arrives twice in the same millisecond, and p1 crashes as soon as it has sent its ${type}`
+        : `p1 crashes as soon as it has sent its ${type} for ${name}`,
     (p1, node, txn) => {
       node.crashHooks = {
         decide({ effects }) {
@@ -212,14 +228,24 @@ export const lateSyncRuns = (["Vote", "Ack", "Decided"] as const).flatMap((type)
           return { skippedCount: effects.length - index - 1, survivingWrites: 0 };
         },
       };
-      p1.prepare(txn);
-      node.settle();
-      if (type !== "Vote") p1.sendOutcome(txn, "commit");
+      if (request === "Commit") {
+        p1.prepare(txn);
+        node.settle();
+      }
+      const send = () => (request === "Commit" ? p1.sendOutcome(txn, "commit") : p1.prepare(txn));
+      send();
+      // After the crash, a duplicate would repair what it lost.
+      if (isRepeated && node.crashHooks) send();
       node.settle();
       if (type === "Decided") repeatCommit(p1, node);
       probeLatest(p1);
     },
-  ),
+  );
+}
+
+/** Exposes a message that leaves before its sync. The crash loses every unsynced write, so the writes needn't be atomic yet. */
+export const lateSyncRuns = [false, true].flatMap((isRepeated) =>
+  (["Vote", "Ack", "Decided"] as const).flatMap((type) => listLateSyncRuns(type, isRepeated)),
 );
 
 function createWorkload(name: string, request: "Prepare" | "Commit" | "Abort"): ParticipantWorkload {
@@ -232,6 +258,9 @@ function createWorkload(name: string, request: "Prepare" | "Commit" | "Abort"): 
     run(p1) {
       if (request === "Prepare") p1.prepare(p1.latest);
       else p1.sendOutcome(p1.latest, request === "Commit" ? "commit" : "abort");
+    },
+    query(p1) {
+      if (p1.config.cooperativeTermination) p1.inquire(p1.latest);
     },
     finish(p1, node) {
       probeLatest(p1);

@@ -22,9 +22,11 @@ export class Ledger {
     { txn: ParticipantTransaction; incarnation: number; earlier: Account[] }
   >();
   readonly #node: NodeDriver<ParticipantMessage>;
+  readonly #retryMs: number;
 
-  constructor({ accounts }: ParticipantConfig, node: NodeDriver<ParticipantMessage>) {
+  constructor({ accounts, retryMs }: ParticipantConfig, node: NodeDriver<ParticipantMessage>) {
     this.#node = node;
+    this.#retryMs = retryMs;
     for (const [name, balance] of Object.entries(accounts)) this.accounts.set(name, { balance, ref: null });
   }
 
@@ -146,6 +148,8 @@ export class Ledger {
       );
     txn.mayHaveVotedNo ||= this.#hasReasonToVoteNo(txn);
     if (txn.mayHaveVotedNo) return;
+    const silent = this.#listSharers(txn).findLast(({ isSilentAfterCrash }) => isSilentAfterCrash);
+    if (silent) return this.#reportSilence(silent, txn);
     const recent = this.#listSharers(txn).slice(-3);
     const balances = txn.work.slice(0, 4).map(({ account }) => this.#describeBalance(account));
     const histories = recent.map((other) => {
@@ -159,6 +163,21 @@ export class Ledger {
         .of(txn.id),
       `p1 voted no on ${txn.describe()}, although it can do that work: ${balances.join(", ") || "the work is empty"}, ` +
         `and no undecided transaction uses the same accounts${history}. Expected a yes vote`,
+    );
+  }
+
+  /** A crash may undo an abort, so the no vote is legal. The failure comes a moment later, so that it isn't marked as the violation. */
+  #reportSilence(holder: ParticipantTransaction, refused: ParticipantTransaction): void {
+    const silentMs = this.#node.nowMs - Math.max(holder.timerStartMs, ...holder.lastInquiryMs.values());
+    this.#node.expectWithin(
+      0,
+      () => false,
+      anomalies.missingInquiry.citing({ id: holder.id, receiver: "p1", isLast: true }).of(holder.id),
+      () =>
+        `p1 has sent no Inquire about ${holder.id} for ${silentMs} ms, although it seems to be in doubt about it. ` +
+        `It crashed after that transaction's Abort, which a crash may undo, and it now votes no on ${refused.id}, ` +
+        `which also uses ${formatValue(refused.findSharedAccount(holder))}. ` +
+        `Expected an Inquire every ${this.#retryMs} ms for as long as it holds the lock`,
     );
   }
 

@@ -1,5 +1,5 @@
 import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
-import { app, type NodeId } from "#lib/sim";
+import { app, type Effect, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type {
   Outcome,
@@ -22,6 +22,8 @@ export class ParticipantContract {
   readonly #node: NodeDriver<ParticipantMessage>;
   /** The transactions that were in doubt across a restart, and whose Commit no disk write has followed yet. */
   readonly #unapplied = new Set<ParticipantTransaction>();
+  /** The transactions whose Abort has arrived since the last sync. */
+  readonly #unsyncedAborts = new Set<ParticipantTransaction>();
 
   constructor(config: ParticipantConfig, node: NodeDriver<ParticipantMessage>) {
     this.#config = config;
@@ -69,6 +71,8 @@ export class ParticipantContract {
     txn.doubt = "no";
     if (outcome === "abort") {
       txn.lastAbortMs = this.#node.nowMs;
+      txn.isSilentAfterCrash = false;
+      if (txn.abortRecord === "none") this.#unsyncedAborts.add(txn);
       return;
     }
     if (!txn.hasReceivedCommit) this.ledger.apply(txn);
@@ -97,8 +101,20 @@ export class ParticipantContract {
     );
   }
 
-  onDiskEffect(): void {
+  onDiskEffect(effect: Extract<Effect, { effect: "write" | "sync" }>): void {
     this.#unapplied.clear();
+    for (const txn of this.#unsyncedAborts) {
+      if (effect.effect === "write" && JSON.stringify(effect.change).includes(txn.id))
+        txn.abortRecord = "written";
+      if (effect.effect === "sync" && txn.abortRecord === "written") txn.abortRecord = "synced";
+    }
+    if (effect.effect === "sync") this.#unsyncedAborts.clear();
+  }
+
+  onCrash(): void {
+    for (const txn of this.#unsyncedAborts) txn.abortRecord = "none";
+    this.#unsyncedAborts.clear();
+    this.ledger.recordCrash();
   }
 
   onSend(to: NodeId, message: ParticipantMessage): void {

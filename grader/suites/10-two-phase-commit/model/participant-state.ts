@@ -26,6 +26,10 @@ export class ParticipantTransaction {
   mayHavePrepareRecord = false;
   hasReceivedCommit = false;
   lastAbortMs: number | undefined;
+  /** How far a write about the latest Abort has got. The layout is unknown, so it is one that mentions the ID. */
+  abortRecord: "none" | "written" | "synced" = "none";
+  /** Whether a crash may have undone its abort, and p1 hasn't asked about it in the time that it had to. */
+  isSilentAfterCrash = false;
   ackCount = 0;
   /** The incarnation that sent the first Ack. */
   ackedBy: number | undefined;

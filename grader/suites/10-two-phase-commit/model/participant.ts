@@ -6,7 +6,7 @@ import {
   type NodeModel,
   vary,
 } from "#engine/testkit/index.ts";
-import type { NodeId } from "#lib/sim";
+import type { Effect, NodeId } from "#lib/sim";
 import type {
   Action,
   Exercise,
@@ -189,15 +189,15 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
   }
 
   onCrash(): void {
-    this.#contract.ledger.recordCrash();
+    this.#contract.onCrash();
   }
 
   onDeliver(from: NodeId, message: ParticipantMessage): void {
     this.#contract.onDeliver(from, message);
   }
 
-  onDiskEffect(): void {
-    this.#contract.onDiskEffect();
+  onDiskEffect(effect: Extract<Effect, { effect: "write" | "sync" }>): void {
+    this.#contract.onDiskEffect(effect);
   }
 
   onSend(to: NodeId, message: ParticipantMessage): void {
@@ -251,7 +251,11 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
       for (const txn of unfinished) txn.outcome ??= txn.firstYes ? "commit" : "abort";
       node.runHealthy(this.timeScaleMs + 4 * maxBatchMs);
       this.check();
-      for (const txn of unfinished) txn.doubt = "no";
+      for (const txn of unfinished) {
+        txn.isSilentAfterCrash =
+          txn.doubt === "maybe" && txn.hasReceivedAbort && txn.abortRecord !== "synced";
+        txn.doubt = "no";
+      }
     }
     node.settle();
   }
