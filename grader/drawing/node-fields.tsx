@@ -15,6 +15,7 @@ import {
 } from "#lib/trace";
 import { type CodeFocus, type SelectEvent, ShortenedText } from "./code-links.tsx";
 import type { SceneData } from "./scene.ts";
+import { isAbout, listDataSubjects } from "./subjects.ts";
 import { summarizeMessage } from "./summarize.ts";
 import { ValueTree } from "./value-tree.tsx";
 import { toVisibleText } from "./visible-text.ts";
@@ -52,7 +53,13 @@ export function NodeFields({ recording, node, index, sources, onSelect }: NodeFi
   const fields = useMemo(() => {
     if (!transition) return [];
     const code = quoteExecutedCode(recording.events[index]?.executed, sources);
-    return history.listFields(isOwnEvent ? transition : { ...transition, before: transition.after }, code);
+    const shown = isOwnEvent ? transition : { ...transition, before: transition.after };
+    const all = [...history.listFields(shown, code), ...history.listAbsentRecords(shown)];
+    // The record that a failure is about may be one that is gone, so it comes right after the changes.
+    const subjects = listDataSubjects(recording);
+    const isEarly = ({ isChanged, isSetting, where, path }: FieldValues) =>
+      (isChanged && !isSetting) || (where === "record" && isAbout(path[0] ?? "", subjects));
+    return [...all.filter(isEarly), ...all.filter((field) => !isEarly(field))];
   }, [transition, isOwnEvent]);
   // A field stays open while the reader follows its changes.
   const [openField, setOpenField] = useState<string>();
@@ -150,6 +157,8 @@ function FieldColumns({
 }) {
   const { before, after, isChanged } = field;
   const [maxShown, setMaxShown] = useState(maxDifferences);
+  if (field.where === "record" && !isChanged && after === undefined)
+    return <span class="both-columns absent">no longer there</span>;
   if (!isChanged && (!hasAfter || toText(after).length > maxValueLength))
     return (
       <span class="both-columns">

@@ -1,75 +1,268 @@
-/* Steps through a run of the learner's code: the servers, what the current handler did, and the node's own fields. */
+/* Shows a run of the learner's code as a space-time diagram, with the selected event's handler and its node's own fields below. */
 
-import type { ComponentChildren } from "preact";
-import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { ComponentChildren, RefObject } from "preact";
+import { useErrorBoundary, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { pluralize } from "#lib/text";
-import {
-  describeHandler,
-  findHandler,
-  findOrigin,
-  type HandlerAction,
-  isEffect,
-  type Recording,
-} from "#lib/trace";
-import { ClusterSummary } from "./cluster-summary.tsx";
-import { FunctionLinks, LineLink, type SelectEvent, ShortenedText } from "./code-links.tsx";
-import { EventOutput } from "./inspector.tsx";
+import { findHandler, type Recording } from "#lib/trace";
+import { IconButton } from "./card.tsx";
+import type { SelectEvent } from "./code-links.tsx";
+import { clamp } from "./geometry.ts";
+import { EventSummary, HandlerSummary } from "./handler-summary.tsx";
 import { NodeFields } from "./node-fields.tsx";
-import { replayEvents } from "./player/actor-states.ts";
-import { findNumberedEvents } from "./player/event-keyframes.ts";
-import { Player } from "./player/player.tsx";
 import type { Scene } from "./scene.ts";
+import { ServerLogs } from "./server-logs.tsx";
+import { SpaceTimeDiagram } from "./space-time/diagram.tsx";
+import { type DiagramEvent, type DiagramRun, readDiagramRun } from "./space-time/diagram-events.ts";
+import { FaultList } from "./space-time/fault-list.tsx";
+import { layOutLanes } from "./space-time/lanes.ts";
+import { RowWriter } from "./space-time/row-text.ts";
+import { getBottom } from "./space-time/rows.ts";
+import { findKeyTarget, oneLineHeight, useRows } from "./space-time/use-rows.ts";
 import { toVisibleText } from "./visible-text.ts";
-
-/** More effects than this would push the fields out of sight, so the others are folded. */
-const maxActions = 7;
-
-/** Returns the index in a recording of the event with each number, in the order of the numbers. */
-export function useEventIndexes(recording: Recording): ReadonlyMap<number, number> {
-  return useMemo(() => {
-    const numbered = [...findNumberedEvents(replayEvents(recording))].sort(([a], [b]) => a - b);
-    return new Map(numbered.map(([number, { index }]) => [number, index]));
-  }, [recording]);
-}
 
 interface RunDebuggerProps {
   readonly recording: Recording;
   readonly scene: Scene | undefined;
-  readonly title: string;
+  /** The numbers of the events that a long run opens on. If there are none, it opens on all of them. */
+  readonly keyEvents: readonly number[];
   /** The text of the submission's files, by name. */
   readonly sources: { readonly [file: string]: string } | undefined;
-  /** The number of the event to show. */
+  /** The number of the selected event. */
   readonly current: number;
-  /** More controls for the footer. */
+  /** More controls for the toolbar. */
   readonly controls?: ComponentChildren;
   /** Called when the reader moves to another event, or follows a link to the code. */
   readonly onSelect: SelectEvent;
 }
 
-/** Shows one event of a run at a time. It never plays automatically. */
-export function RunDebugger({
-  recording,
-  scene,
-  title,
-  sources,
-  current,
-  controls,
-  onSelect,
-}: RunDebuggerProps) {
-  const indexes = useEventIndexes(recording);
-  const shown = useMemo(() => [...indexes.keys()], [indexes]);
-  const index = indexes.get(current) ?? recording.events.length - 1;
-  const handler = findHandler(recording, index);
-  const [clicked, setClicked] = useState<{ readonly node: string; readonly event: number }>();
-  const isServer = (id: string) =>
-    recording.actors.some((actor) => actor.id === id && actor.kind === "server");
+/** Lengths in pixels, which match space-time.css. */
+const numberWidth = 34;
+const timeWidth = 50;
+const averageCharWidth = 6.05;
+const minDetailsHeight = 220;
+/** In a narrower pane, every row has two lines, and no time. */
+const minWideWidth = 460;
+
+/** Renders a run, of which one event is selected. It fills the height that `--debugger-height` gives it. */
+export function RunDebugger(props: RunDebuggerProps) {
+  // The learner's code can produce any data at all, and the page around the run must survive it.
+  const [error] = useErrorBoundary();
+  return error ? (
+    <p class="event-summary">This run can't be drawn: {String(error)}</p>
+  ) : (
+    <RunPanes {...props} />
+  );
+}
+
+function RunPanes(props: RunDebuggerProps) {
+  const { recording, scene, current, onSelect } = props;
+  const root = useRef<HTMLDivElement>(null);
+  const { width, maxHeight } = useRoom(root);
+  const isNarrow = width < minWideWidth;
+  const run = readDiagramRun(recording);
+  const { events } = run;
+  const keyEvents = useMemo(() => new Set(props.keyEvents), [props.keyEvents]);
+  const writer = useMemo(() => new RowWriter(recording, events, keyEvents), [run, keyEvents]);
+  const laneWidth = clamp(0.31 * width, 100, 300);
+  const layout = useMemo(
+    () => layOutLanes(recording, events, keyEvents, laneWidth),
+    [run, keyEvents, laneWidth],
+  );
+  const textWidth = width - numberWidth - layout.width - (isNarrow ? 16 : timeWidth + 20);
+  const lineLength = Math.floor(textWidth / averageCharWidth);
+  const longEvents = useMemo(
+    () => new Set(events.filter((event) => writer.needsTwoLines(event, lineLength))),
+    [writer, lineLength],
+  );
+  const view = useRows(events, { keyEvents, current, maxHeight, isNarrow, longEvents });
+  const { rows } = view;
+  const selected = events.find(({ number }) => number === current);
+  const { server, selectServer } = useServer(recording, selected);
+  const move = (key: string) => {
+    const shown = rows.flatMap(({ isGap, events: [event] }) => (isGap ? [] : event));
+    const candidates = shown.filter(({ number }) => view.matches?.has(number) ?? true);
+    const target = findKeyTarget(events, candidates, current, key === "Enter" ? "ArrowDown" : key);
+    const number = (target ?? (key === "Enter" ? candidates[0] : undefined))?.number;
+    if (number !== undefined) onSelect(number);
+  };
+  useKeys(root, move);
+  const hasThinLanes = layout.lanes.some(({ label }) => label === "");
+  return (
+    <div
+      class={isNarrow ? "run-debugger narrow" : "run-debugger"}
+      ref={root}
+      style={{ "--lanes": `${layout.width}px` }}
+    >
+      <Toolbar {...{ view, move }}>{props.controls}</Toolbar>
+      <Overview {...{ view, events, onSelect }} isWholeInView={events.length * oneLineHeight <= maxHeight} />
+      <SpaceTimeDiagram
+        {...{ run, rows, layout, writer, lineLength, maxHeight, current, server, onSelect }}
+        onSelectServer={selectServer}
+        onExpand={view.expand}
+      >
+        {hasThinLanes && <p class="lane-legend">A dotted lane is a server’s application.</p>}
+        <ServerLogs
+          {...{ recording, scene }}
+          index={selected?.index ?? 0}
+          selected={server}
+          onSelect={selectServer}
+        />
+      </SpaceTimeDiagram>
+      {selected && (
+        <EventDetails
+          {...props}
+          {...{ run, selected, server }}
+          maxActions={getBottom(rows.at(-1)) < maxHeight - 40 ? 7 : 3}
+        />
+      )}
+    </div>
+  );
+}
+
+/** Measures the debugger's width, and the height that is left for the rows, in pixels. */
+function useRoom(root: RefObject<HTMLElement | null>) {
+  const [room, setRoom] = useState({ width: 545, maxHeight: 370 });
+  useLayoutEffect(() => {
+    const element = root.current as HTMLElement;
+    const measure = () => {
+      const getBottomOf = (selector: string) =>
+        element.querySelector(selector)?.getBoundingClientRect().bottom ?? 0;
+      const { clientWidth: width } = element;
+      const maxHeight =
+        Math.round(element.getBoundingClientRect().bottom - getBottomOf(".diagram-head")) - minDetailsHeight;
+      // A pane that is hidden keeps its last layout.
+      if (width > 0)
+        setRoom((old) => (old.width === width && old.maxHeight === maxHeight ? old : { width, maxHeight }));
+    };
+    const observer = new ResizeObserver(measure);
+    measure();
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, []);
+  return room;
+}
+
+/** Provides the server whose fields are on display: the one that the reader has picked for this event, or else the handler's. */
+function useServer(recording: Recording, selected: DiagramEvent | undefined) {
+  const [picked, setPicked] = useState<{ readonly id: string; readonly event: DiagramEvent | undefined }>();
+  const { events, actors } = recording;
+  const index = selected?.index ?? -1;
+  const isServer = (id: string) => actors.some((actor) => actor.id === id && actor.kind === "server");
   // An event that no server has a part in leaves the previous one's fields on display.
   const latest =
-    recording.events[handler ?? -1] ??
-    recording.events.findLast(({ actor }, i) => i <= index && isServer(actor));
-  const node = clicked?.event === current ? clicked.node : latest?.actor;
-  const isHandlerShown = handler !== undefined && node === latest?.actor;
-  const pane = useRef<HTMLDivElement>(null);
+    events[findHandler(recording, index) ?? -1] ??
+    events.findLast(({ actor }, i) => i <= index && isServer(actor));
+  return {
+    server: picked && picked.event === selected ? picked.id : latest?.actor,
+    selectServer: (id: string) => setPicked({ id, event: selected }),
+  };
+}
+
+/** Moves the selection on a key that is pressed inside the debugger, or while nothing has the focus. */
+function useKeys(root: RefObject<HTMLElement | null>, move: (key: string) => void): void {
+  const latestMove = useRef(move);
+  latestMove.current = move;
+  useLayoutEffect(() => {
+    const element = root.current as HTMLElement;
+    const list = element.querySelector<HTMLElement>(".diagram-rows");
+    const search = element.querySelector("input");
+    const onKeyDown = (event: KeyboardEvent) => {
+      const { key, ctrlKey, metaKey, altKey } = event;
+      const target = event.target as HTMLElement;
+      if (ctrlKey || metaKey || altKey || !(target === document.body || element.contains(target))) return;
+      // In the search field most keys edit the query, and in the details some of them scroll.
+      const keys =
+        target === search
+          ? /^(Arrow(Up|Down)|Page\w+|Enter|Escape)$/
+          : target === list || target === document.body
+            ? /^(Arrow\w+|Page\w+|Home|End|[jkpn/])$/
+            : /^(Arrow(Left|Right)|[jkpn/])$/;
+      if (!keys.test(key) || target.matches(".server-logs > [tabindex]")) return;
+      event.preventDefault();
+      event.stopPropagation();
+      if (key === "/") search?.focus();
+      else if (key === "Escape") list?.focus();
+      else latestMove.current(key);
+    };
+    addEventListener("keydown", onKeyDown, { capture: true });
+    // The pane around the debugger gets the focus as it opens, and the arrow keys should work at once.
+    if (document.activeElement !== document.body && document.activeElement?.contains(element))
+      list?.focus({ preventScroll: true });
+    return () => removeEventListener("keydown", onKeyDown, { capture: true });
+  }, []);
+}
+
+type RowView = ReturnType<typeof useRows>;
+
+function Toolbar({
+  view,
+  children,
+  move,
+}: {
+  view: RowView;
+  children: ComponentChildren;
+  move(key: string): void;
+}) {
+  return (
+    <div class="run-toolbar">
+      <IconButton name="Previous step" onClick={() => move("ArrowLeft")} />
+      <IconButton name="Next step" onClick={() => move("ArrowRight")} />
+      <input
+        type="search"
+        aria-label="Search the events"
+        placeholder="Search the events"
+        title="A type, a key, a node, or a number such as #12"
+        value={view.query}
+        onInput={(event) => view.setQuery(event.currentTarget.value)}
+      />
+      {children}
+    </div>
+  );
+}
+
+interface OverviewProps {
+  readonly view: RowView;
+  readonly events: readonly DiagramEvent[];
+  /** Whether every event fits on the screen, so that the faults need no list. */
+  readonly isWholeInView: boolean;
+  onSelect(event: number): void;
+}
+
+/** Says which of a run's events are shown, and names its faults. */
+function Overview({ view, events, isWholeInView, onSelect }: OverviewProps) {
+  const { hasGaps, matches, showsAll, setShowsAll } = view;
+  const total = pluralize(events.filter(({ mark }) => mark !== "violation").length, "event");
+  const omittedCount = (events[0]?.number ?? 1) - 1;
+  return (
+    <div class="run-overview">
+      <span role="status">{matches && `${matches.size} of ${total}`}</span>
+      {hasGaps && !matches && (
+        <button type="button" class="run-link" onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? "Show key events" : `Show all ${total}`}
+        </button>
+      )}
+      {(hasGaps || !isWholeInView) && <FaultList {...{ events, onSelect }} />}
+      {omittedCount > 0 && (
+        <p>{`This page leaves out the run’s first ${pluralize(omittedCount, "event")}.`}</p>
+      )}
+    </div>
+  );
+}
+
+interface EventDetailsProps extends RunDebuggerProps {
+  readonly run: DiagramRun;
+  readonly selected: DiagramEvent;
+  readonly server: string | undefined;
+  readonly maxActions: number;
+}
+
+function EventDetails(props: EventDetailsProps) {
+  const { recording, run, sources, selected, server, current, maxActions, onSelect } = props;
+  const { index } = selected;
+  const handler = findHandler(recording, index);
+  const isHandlerShown = handler !== undefined && server === recording.events[handler]?.actor;
+  const blocked = run.partitions.find(({ startIndex, endIndex }) => startIndex <= index && index < endIndex);
+  const pane = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
     pane.current?.scrollTo({ top: 0 });
     // A reader who follows a field's changes keeps their place, although the field may have moved up the table.
@@ -78,128 +271,34 @@ export function RunDebugger({
     if (document.activeElement === document.body) link?.focus();
   }, [handler]);
   return (
-    <Player
-      {...{ recording, scene, title, shown, controls }}
-      class="run-debugger"
-      event={current}
-      isCaptionOnly
-      onKeyframe={(_, mainEvent) => onSelect(mainEvent?.number ?? current)}
-    >
-      <ClusterSummary
-        {...{ recording, scene }}
-        index={index}
-        selected={node}
-        onSelect={(id) => setClicked({ node: id, event: current })}
-      />
-      <div class="handler-pane" ref={pane}>
-        {isHandlerShown && (
-          <HandlerSummary key={handler} {...{ recording, handler, current, indexes, onSelect }} />
-        )}
-        {node !== undefined && (
-          <NodeFields {...{ recording, node, sources, onSelect }} index={isHandlerShown ? handler : index} />
-        )}
-      </div>
-    </Player>
+    <section class="handler-pane" ref={pane} aria-label="The selected event" tabindex={0}>
+      {handler !== index && <EventSummary event={selected} failure={recording.failure} />}
+      {isHandlerShown && (
+        <HandlerSummary
+          key={handler}
+          {...{ recording, handler, current, maxActions, onSelect }}
+          events={run.events}
+        />
+      )}
+      {server !== undefined && (
+        <NodeFields
+          {...{ recording, sources, onSelect }}
+          node={server}
+          index={isHandlerShown ? handler : index}
+        />
+      )}
+      {blocked && (
+        <p class="event-summary">{toVisibleText(`Blocked links: ${formatLinks(blocked.links)}`)}</p>
+      )}
+    </section>
   );
 }
 
-interface HandlerSummaryProps extends Pick<RunDebuggerProps, "recording" | "current" | "onSelect"> {
-  readonly handler: number;
-  readonly indexes: ReadonlyMap<number, number>;
-}
-
-function HandlerSummary(props: HandlerSummaryProps) {
-  const { recording, handler, current, onSelect } = props;
-  const { events } = recording;
-  const { trigger, actions, remarks } = useMemo(
-    () => describeHandler(recording, handler),
-    [recording, handler],
-  );
-  const [showsAll, setShowsAll] = useState(actions.length <= maxActions);
-  // Timers are the first to be folded, since a test sees only messages and the disk.
-  const isTimer = ({ effects }: HandlerAction) => Number(effects?.[0]?.kind.endsWith("Timer"));
-  const unfolded = actions.toSorted((a, b) => isTimer(a) - isTimer(b)).slice(0, maxActions - 1);
-  const kept = actions.filter((action) => showsAll || action.isRejected || unfolded.includes(action));
-  const { number = current, executed } = events[handler] ?? {};
-  return (
-    <>
-      <ul class="handler-summary">
-        <li>
-          {number !== current && <b>In event {number}, </b>}
-          <Action action={trigger} /> <OriginLink {...props} />
-        </li>
-        {kept.map((action) => (
-          <li class={action.isRejected ? "rejected" : ""}>
-            {action.isRejected ? "✕ " : "→ "}
-            <Action action={action} />
-            {action.isRejected && <b>, which the test rejected</b>}
-            {action.effects
-              ?.filter(
-                ({ source }, i, [first]) =>
-                  i === 0 || source?.line !== first?.source?.line || source?.file !== first?.source?.file,
-              )
-              .map((effect) => [
-                " ",
-                <LineLink to={effect.source} onClick={() => onSelect(current, { effect })} />,
-              ])}
-          </li>
-        ))}
-        {kept.length < actions.length && (
-          <li>
-            →{" "}
-            <button type="button" class="run-link" onClick={() => setShowsAll(true)}>
-              {pluralize(actions.length - kept.length, "other effect")}
-            </button>
-          </li>
-        )}
-        <li class="remark">
-          <FunctionLinks executed={executed} onClick={(place) => onSelect(current, { place })} />
-          {remarks.join(" ")}
-        </li>
-      </ul>
-      <EventOutput
-        events={events.filter((other, i) => i === handler || (other.cause === handler && isEffect(other)))}
-      />
-    </>
-  );
-}
-
-/** Links to the event that sent a handler's message or set its timer. A node's first start has no number, and so gets only a line. */
-function OriginLink({ recording, handler, current, indexes, onSelect }: HandlerSummaryProps) {
-  const { kind, peer, cause = -1 } = recording.events[handler] ?? {};
-  const effect = findOrigin(recording, handler);
-  const sender = recording.actors.find(({ id }) => id === peer);
-  if (kind === "message" && sender?.kind !== "server")
-    return <span class="remark">(played by the test)</span>;
-  const earlier = recording.events[effect?.cause ?? -1];
-  if (!effect || !earlier) return null;
-  // If a test passed the message on by hand, it may have chosen an earlier one that is identical.
-  const verb = kind === "timer" ? "set" : effect === recording.events[cause] ? "sent" : "last sent";
-  const { number = 0 } = earlier;
-  if (indexes.has(number))
-    return (
-      <button type="button" class="run-link" onClick={() => onSelect(number, { effect })}>
-        {`${verb} in event ${number}`}
-      </button>
-    );
-  return (
-    <span class="remark">
-      ({verb} {earlier.kind === "start" ? "at the start" : "earlier"}){" "}
-      <LineLink to={effect.source} onClick={() => onSelect(current, { effect })} />
-    </span>
-  );
-}
-
-function Action({ action: { verb, value, wholeValue, rest } }: { action: HandlerAction }) {
-  return (
-    <>
-      {toVisibleText(verb)}{" "}
-      {value && (
-        <code>
-          <ShortenedText text={value} whole={wholeValue} />
-        </code>
-      )}{" "}
-      {toVisibleText(rest)}
-    </>
-  );
+/** Formats one-way links as "n1 → n2", or as "n1 ↔ n2" if both directions are among them. */
+function formatLinks(links: readonly (readonly [string, string])[]): string {
+  const texts = links.flatMap(([from, to]) => {
+    if (!links.some(([a, b]) => a === to && b === from)) return `${from} → ${to}`;
+    return from < to ? `${from} ↔ ${to}` : [];
+  });
+  return texts.join(", ");
 }

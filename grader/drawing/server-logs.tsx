@@ -1,4 +1,4 @@
-/* The servers of a run at one event, with their logs lined up if the protocol fixes them. It shows nothing that is merely inferred. */
+/* The servers' logs at one event, lined up, if the protocol fixes them. It shows nothing that is merely inferred. */
 
 import { useMemo } from "preact/hooks";
 import { isEffect, type Recording } from "#lib/trace";
@@ -12,10 +12,13 @@ import { toVisibleText } from "./visible-text.ts";
 
 /** Only the ends of longer logs are drawn. A node's fields have the whole of its log. */
 const maxColumns = 60;
-const rowHeight = 28;
-const headingHeight = 18;
+/** These lengths, in pixels, match space-time.css. */
+const rowHeight = 18;
+const headingHeight = 14;
+/** A chip is drawn at this fraction of its usual size, so that seven logs leave room for the events. */
+const chipScale = 0.68;
 
-interface ClusterSummaryProps {
+interface ServerLogsProps {
   readonly recording: Recording;
   readonly scene: Scene | undefined;
   /** The index of an event in the recording. The state is that after its handler. */
@@ -25,57 +28,44 @@ interface ClusterSummaryProps {
   onSelect(server: string): void;
 }
 
-/** Renders a button for each server, or nothing if there is only one and it has no log to draw. */
-export function ClusterSummary({ recording, scene, index, selected, onSelect }: ClusterSummaryProps) {
-  const { events } = useMemo(() => new RunObserver(recording, scene), [recording, scene]);
-  // The picture keeps its height through a run, so that the fields below it don't jump.
-  const logOwners = useMemo(
-    () =>
-      new Set(events.flatMap(({ actor, now }) => (scene?.showLog && now.fixed.log.length > 0 ? actor : []))),
-    [events],
+/** Renders the status and the log of each server whose log has a fixed format, even if it is empty. */
+export function ServerLogs({ recording, scene, index, selected, onSelect }: ServerLogsProps) {
+  const events = useMemo(
+    () => (scene?.showLog ? new RunObserver(recording, scene).events : []),
+    [recording, scene],
   );
   const end = recording.events.findLastIndex((event) => isEffect(event) && event.cause === index);
-  const servers = recording.actors
-    .filter(({ kind }) => kind === "server")
-    .flatMap(({ id }) => events[Math.max(index, end)]?.getState(id) ?? [])
-    .map((state) => ({
-      state,
-      log: logOwners.has(state.id) ? attempt(() => scene?.showLog?.(state.fixed)) : undefined,
-    }));
-  const logs = servers.flatMap(({ log }) => log ?? []);
-  if (servers.length < 2 && logs.length === 0) return null;
-  const renderButton = ({ state: { id, isUp, isPaused }, log }: (typeof servers)[number]) => (
-    <button
-      type="button"
-      key={id}
-      title="Show its fields"
-      aria-pressed={id === selected}
-      onClick={() => onSelect(id)}
-    >
-      <b>{toVisibleText(id)}</b>{" "}
-      {isUp && !isPaused ? toVisibleText(log?.status ?? "") : <i>✕ {isUp ? "paused" : "down"}</i>}
-    </button>
-  );
-  const blocked = listBlockedLinks(recording, index);
+  const servers = recording.actors.flatMap((actor) => {
+    const state = actor.kind === "server" ? events[Math.max(index, end)]?.getState(actor.id) : undefined;
+    const hasLog = state && attempt(() => scene?.findFixedState?.(actor, state.run))?.hasLog;
+    const log = hasLog && attempt(() => scene?.showLog?.(state.fixed));
+    return log ? { state, log } : [];
+  });
+  if (servers.length === 0) return null;
   return (
-    <div class="cluster-summary" role="group" aria-label="The servers">
-      {logs.length > 0 && (
-        <>
-          <div class="server-logs">
-            <div>
-              <p>Log after this event</p>
-              {servers.filter(({ log }) => log).map(renderButton)}
-            </div>
-            <div tabindex={0}>
-              <Logs logs={logs} />
-            </div>
-          </div>
-          <p>{logs[0]?.legend}</p>
-        </>
-      )}
-      <div class="server-names">{servers.filter(({ log }) => !log).map(renderButton)}</div>
-      {blocked.length > 0 && <p>{toVisibleText(`Blocked links: ${blocked.join(", ")}`)}</p>}
-    </div>
+    <>
+      <div class="server-logs" role="group" aria-label="The servers’ logs">
+        <div>
+          <p>After this event</p>
+          {servers.map(({ state: { id, isUp, isPaused }, log }) => (
+            <button
+              type="button"
+              key={id}
+              title="Show its fields"
+              aria-pressed={id === selected}
+              onClick={() => onSelect(id)}
+            >
+              <b>{toVisibleText(id)}</b>{" "}
+              {isUp && !isPaused ? toVisibleText(log.status ?? "") : <i>✕ {isUp ? "paused" : "down"}</i>}
+            </button>
+          ))}
+        </div>
+        <div tabindex={0} role="group" aria-label="The entries">
+          <Logs logs={servers.map(({ log }) => log)} />
+        </div>
+      </div>
+      <p class="log-legend">{servers[0]?.log.legend}</p>
+    </>
   );
 }
 
@@ -89,12 +79,17 @@ function Logs({ logs }: { logs: readonly LogPicture[] }) {
       .map((chip) => chip && { ...chip, text: shorten(chip.text, 8) }),
   );
   const pitch =
-    4 + Math.max(7 * String(end).length, ...rows.flat().map((chip) => (chip ? getChipWidth(chip) : 0)));
+    3 +
+    Math.max(
+      7 * String(end).length,
+      ...rows.flat().map((chip) => (chip ? chipScale * getChipWidth(chip) : 0)),
+    );
   const getX = (column: number) => (column + 0.5) * pitch;
+  const getY = (row: number) => headingHeight + (row + 0.5) * rowHeight;
   const label = rows.map((row) => row.map((chip) => chip?.text ?? "none").join(", ")).join("; ");
   return (
     <Drawing
-      width={Math.max(1, indexes.length) * pitch}
+      width={Math.max(56, indexes.length * pitch)}
       height={headingHeight + logs.length * rowHeight}
       label={`The logs from entry ${start} on: ${label}`}
     >
@@ -106,22 +101,22 @@ function Logs({ logs }: { logs: readonly LogPicture[] }) {
       {rows.map((row, i) =>
         row.map(
           (chip, column) =>
-            chip && <ChipView chip={chip} x={getX(column)} y={headingHeight + (i + 0.5) * rowHeight} />,
+            chip && (
+              <g transform={`translate(${getX(column)} ${getY(i)}) scale(${chipScale})`}>
+                <ChipView chip={chip} />
+              </g>
+            ),
         ),
+      )}
+      {logs.map(
+        ({ firstIndex, entries }, i) =>
+          entries.length === 0 &&
+          firstIndex <= 1 && (
+            <text class="empty-log" x={2} y={getY(i)}>
+              empty log
+            </text>
+          ),
       )}
     </Drawing>
   );
-}
-
-/** Lists the links that are blocked at an event, as "n1 → n2", or as "n1 ↔ n2" if both directions are. */
-function listBlockedLinks({ events }: Recording, index: number): string[] {
-  const blocked = new Map<string, readonly [string, string]>();
-  for (const { kind, links = [] } of events.slice(0, index + 1))
-    for (const link of links)
-      if (kind === "cut") blocked.set(String(link), link);
-      else blocked.delete(String(link));
-  return [...blocked.values()].flatMap(([from, to]) => {
-    if (!blocked.has(String([to, from]))) return `${from} → ${to}`;
-    return from < to ? `${from} ↔ ${to}` : [];
-  });
 }

@@ -11,7 +11,7 @@ export interface ViewerAssets {
 
 /** The viewer's stylesheets, relative to the project root. */
 export const viewerStylesheets = [
-  ...["tokens", "cast", "card", "player", "events"].map((name) => `grader/drawing/${name}.css`),
+  ...["tokens", "cast", "events", "space-time"].map((name) => `grader/drawing/${name}.css`),
   "grader/viewer/client/viewer.css",
 ];
 

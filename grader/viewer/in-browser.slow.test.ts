@@ -71,7 +71,7 @@ describeInBrowser("the trace viewer in a browser", () => {
       .toBe(failure?.message);
     await expect
       .poll(() => page.locator(".causes").innerText())
-      .toContain(pluralize(data.faults.length, "injected fault"));
+      .toContain(pluralize(data.recording.failure?.faults?.length ?? 0, "injected fault"));
     await expect.poll(() => page.locator(".replay code").innerText()).toBe(`npm run replay ${replay}`);
     await expectEvent(page, findOpeningEvent(data.recording) ?? 0);
     await press(page, "End");

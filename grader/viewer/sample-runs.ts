@@ -55,11 +55,11 @@ function recordViewerData(
     ...(injectedFaults && { injectedFaults }),
   });
   if (!result.failure) throw new Error("The failure didn't reproduce on replay.");
-  const { faults, events: keyEvents } = buildFailureTrace(trace, result);
+  const { events: keyEvents } = buildFailureTrace(trace, result);
   const replay = formatReplay({ scenario: scenario.name, seed, ...(injectedFaults && { injectedFaults }) });
   const recording = buildRecording(trace, { ...result, replay });
   const { description } = result.failure;
-  return { part: scenario.name.slice(0, 2), test, recording, description, faults, keyEvents };
+  return { part: scenario.name.slice(0, 2), test, recording, description, keyEvents };
 }
 
 /** Returns viewer data for a run of at least `eventCount` events, with a synthetic invariant violation at the end. */
@@ -80,5 +80,5 @@ export function buildLongRun(eventCount: number): ViewerData {
     ms,
   } as const;
   const recording = buildRecording(trace, { ...result, failure, replay: "00/bench:1" });
-  return { part: "00.1 Store", test: "a long run", recording, faults: [], keyEvents: [] };
+  return { part: "00.1 Store", test: "a long run", recording, keyEvents: [] };
 }

@@ -15,7 +15,7 @@ afterEach(async ({ task }) => {
 
 /** Replaces the run that an error carries with the path of its page. A test's page replaces its previous one. */
 async function attachPage(task: RunnerTestCase, error: TestError): Promise<TestError> {
-  const { faults, events, recording } = error.details as ClusterFailure["details"];
+  const { events, recording } = error.details as ClusterFailure["details"];
   const hash = createHash("sha256").update(task.id).digest("hex").slice(0, 6);
   const path = statePath(projectRoot, "traces", `own-${hash}.html`);
   // The page would offer it to `npm run replay`, which knows only the chapters' scenarios.
@@ -24,7 +24,7 @@ async function attachPage(task: RunnerTestCase, error: TestError): Promise<TestE
   try {
     // Most test files never need the viewer, which takes a while to load.
     const { renderTraceHtml } = await import("./trace-html.tsx");
-    const data = { part: "Your protocol", test: task.name, recording: shown, faults, keyEvents: events };
+    const data = { part: "Your protocol", test: task.name, recording: shown, keyEvents: events };
     writeFileAtomic(path, await renderTraceHtml(data));
   } catch (problem) {
     note = `The viewer's page couldn't be written: ${problem}`;

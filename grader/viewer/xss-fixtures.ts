@@ -55,7 +55,6 @@ export function buildHostileData(texts = hostileStrings): ViewerData {
   return {
     part: all,
     test: all,
-    faults: texts,
     sources: Object.fromEntries(texts.map((text) => [text, text])),
     keyEvents: events.map(({ number = 0 }) => number),
     recording: {
@@ -78,6 +77,8 @@ export function buildHostileData(texts = hostileStrings): ViewerData {
         message: all,
         ms: endMs,
         actors: texts,
+        subjects: texts,
+        faults: texts.map((text, i) => ({ text, events: [2 * i + 2] })),
       },
     },
   };

@@ -70,7 +70,7 @@ export { formatEffect, formatSource, listLineRows } from "./lines.ts";
 export { formatFieldChanges, formatFieldDiscrepancies } from "./memory-changes.ts";
 export { formatAccount, toFailureTrace } from "./narrator.ts";
 export { describeHandler, type HandlerAction } from "./recording/describe-handler.ts";
-export { type FieldDifference, listDifferences } from "./recording/differences.ts";
+export { areEqual, type FieldDifference, listDifferences, readOwn } from "./recording/differences.ts";
 export type { InterruptedHandler } from "./recording/effect-sources.ts";
 export {
   BlockLog,
@@ -99,6 +99,7 @@ export type {
   DiskContents,
   RecordedActor,
   RecordedEvent,
+  RecordedFault,
   RecordedOperation,
   Recording,
 } from "./recording/recording.ts";

@@ -1,7 +1,7 @@
 /* Plays the chapters' traces and the quizzes' runs in the player. This module is loaded when the first one nears the screen. */
 
 import { render } from "preact";
-import { EventExcerpt } from "#drawing/event-list.tsx";
+import { EventExcerpt } from "#drawing/event-excerpt.tsx";
 import { findScene } from "#drawing/find-scene.ts";
 import { ExcerptPlayer, listShownEvents, type RunExcerpt } from "#drawing/player/excerpt-player.tsx";
 import type { Scene } from "#drawing/scene.ts";

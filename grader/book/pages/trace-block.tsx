@@ -1,4 +1,4 @@
-import { EventExcerpt } from "#drawing/event-list.tsx";
+import { EventExcerpt } from "#drawing/event-excerpt.tsx";
 import { parseTraceText } from "#engine/replay/trace-text.ts";
 
 /**

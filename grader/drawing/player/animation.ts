@@ -44,11 +44,6 @@ export interface AnimationOptions {
   readonly isDetailed?: boolean | undefined;
   /** The numbers of the events to show, one per keyframe, as in a printed trace. Other events only change the nodes' state. */
   readonly shown?: readonly number[] | undefined;
-  /**
-   * Whether to leave out the drawing, its legend and its gauge. A scene derives a node's state from its messages, and code with a
-   * bug may hold something else, so this suits a view that shows the node's real state.
-   */
-  readonly isCaptionOnly?: boolean | undefined;
 }
 
 /** A recording, prepared for playback. It touches no DOM, and never changes once it is built. */
@@ -68,7 +63,6 @@ export class RunAnimation {
   readonly duration: number;
   /** Whether each keyframe is one numbered event, as `AnimationOptions.shown` requests. */
   readonly isByEvent: boolean;
-  readonly isCaptionOnly: boolean;
   readonly #momentOf: readonly Moment[];
   readonly #numbered: ReadonlyMap<number, ReplayedEvent>;
   readonly #generic: GenericScene;
@@ -79,10 +73,9 @@ export class RunAnimation {
   readonly #faces = new WeakMap<ReplayedState, ActorFace | null>();
 
   constructor(recording: Recording, scene: Scene = {}, options: AnimationOptions = {}) {
-    const { isDetailed = false, isCaptionOnly = false, shown } = options;
+    const { isDetailed = false, shown } = options;
     this.recording = recording;
     this.scene = scene;
-    this.isCaptionOnly = isCaptionOnly;
     this.events = replayEvents(recording);
     this.#numbered = findNumberedEvents(this.events);
     this.#generic = new GenericScene(recording, this.events);
@@ -103,7 +96,7 @@ export class RunAnimation {
     const ids = new Set(this.actors.map(({ id }) => id));
     this.flights = flights.filter(({ from, to }) => ids.has(from) && ids.has(to));
     const keyframes = this.isByEvent ? listEventKeyframes(this, mainEvents) : listKeyframes(this, isDetailed);
-    this.keyframes = isCaptionOnly ? keyframes : markViolatingKeyframe(this, keyframes);
+    this.keyframes = markViolatingKeyframe(this, keyframes);
     if (!this.isByEvent) scheduleMoments(this.moments, this.keyframes, this.flights);
     this.duration = (this.moments.at(-1) as Moment).time;
     this.outages = this.#listOutages();

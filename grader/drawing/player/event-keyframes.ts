@@ -79,25 +79,19 @@ export function describeMainEvent(animation: NarratedRun, mainEvent: ReplayedEve
   const stored = animation
     .getMoment(mainEvent)
     .events.filter(({ cause, kind }) => cause === mainEvent.index && kind !== "send");
-  // Above the receiver's handler, a caption about what the sender did earlier would seem to describe this event.
-  const showsReceiver = animation.isCaptionOnly && mainEvent.now.kind === "server";
   const send =
-    mainEvent.kind === "message" && !mainEvent.isDuplicate && !showsReceiver
+    mainEvent.kind === "message" && !mainEvent.isDuplicate
       ? animation.events[mainEvent.cause ?? -1]
       : undefined;
   for (const event of [mainEvent, ...stored.filter(isEffect), ...(send ? [send] : [])]) {
     const caption = animation.say(event);
     if (caption) return caption;
   }
-  // A summary drops the names of fields, and the debugger has the whole message right below the caption.
-  const { type } = mainEvent.message;
-  const label =
-    animation.isCaptionOnly && typeof type === "string" ? summarizeMessage({ type }, 44) : undefined;
   if (mainEvent.kind === "message" && mainEvent.now.host === mainEvent.peer)
-    return `${mainEvent.peer} reports \`${label ?? summarizeMessage(mainEvent.message, 44)}\` to its application.`;
+    return `${mainEvent.peer} reports \`${summarizeMessage(mainEvent.message, 44)}\` to its application.`;
   const note = mainEvent.note ?? "";
   return (
-    describeEvent(mainEvent, [mainEvent], animation.recording, label) ??
+    describeEvent(mainEvent, [mainEvent], animation.recording) ??
     `${note.charAt(0).toUpperCase()}${note.slice(1)}.`
   );
 }

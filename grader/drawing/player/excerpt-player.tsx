@@ -1,6 +1,6 @@
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Recording, TraceColumns } from "#lib/trace";
-import { EventExcerpt } from "../event-list.tsx";
+import { EventExcerpt } from "../event-excerpt.tsx";
 import type { Scene } from "../scene.ts";
 import { Player } from "./player.tsx";
 

@@ -21,7 +21,6 @@ export interface Flight {
 export interface NarratedRun {
   readonly recording: Recording;
   readonly scene: Scene;
-  readonly isCaptionOnly: boolean;
   readonly events: readonly ReplayedEvent[];
   readonly moments: readonly Moment[];
   readonly pills: ReadonlyMap<number, Partial<Chip> | null>;

@@ -43,10 +43,6 @@ export interface PlayerProps extends AnimationOptions {
   readonly onKeyframe?:
     | ((events: readonly RecordedEvent[], mainEvent: RecordedEvent | undefined) => void)
     | undefined;
-  /** More content about the current keyframe. */
-  readonly children?: ComponentChildren;
-  /** More controls, which go at the end of the footer. */
-  readonly controls?: ComponentChildren;
   readonly editing?: FaultEditing | undefined;
   readonly class?: string | undefined;
 }
@@ -70,7 +66,7 @@ export function Player(props: PlayerProps) {
 }
 
 function Playback(props: PlayerProps) {
-  const { title = defaultTitle, isDetailed, isCaptionOnly, details, editing } = props;
+  const { title = defaultTitle, isDetailed, details, editing } = props;
   const { ref, width: cardWidth, isVisible } = useViewport();
   const isSplit = details !== undefined && cardWidth >= minSplitWidth;
   const width = isSplit ? Math.round(0.53 * cardWidth) - 20 : cardWidth;
@@ -110,7 +106,6 @@ function Playback(props: PlayerProps) {
           onOpen={() => playhead.seek(keyframe.rest)}
         />
       )}
-      {props.controls}
     </>
   );
   return (
@@ -119,27 +114,24 @@ function Playback(props: PlayerProps) {
       class={`player ${caption.length > 130 ? "has-long-caption" : ""} ${isSplit ? "is-split" : ""} ${props.class ?? ""}`}
       title={title}
       header={
-        !isCaptionOnly && (
-          <PlayerHeader animation={animation} time={time}>
-            {props.header}
-          </PlayerHeader>
-        )
+        <PlayerHeader animation={animation} time={time}>
+          {props.header}
+        </PlayerHeader>
       }
       caption={caption}
       isPlaying={playhead.isPlaying}
       footer={footer}
     >
-      {!isCaptionOnly && <Picture {...{ animation, time, edits, editing, width, title }} />}
-      {props.children}
+      <Picture {...{ animation, time, edits, editing, width, title }} />
       {details && <div class="player-details">{details}</div>}
     </Card>
   );
 }
 
-function useAnimation({ recording, scene, isDetailed, isCaptionOnly, shown }: PlayerProps): RunAnimation {
+function useAnimation({ recording, scene, isDetailed, shown }: PlayerProps): RunAnimation {
   return useMemo(
-    () => new RunAnimation(recording, scene, { isDetailed, isCaptionOnly, shown }),
-    [recording, scene, isDetailed, isCaptionOnly, shown],
+    () => new RunAnimation(recording, scene, { isDetailed, shown }),
+    [recording, scene, isDetailed, shown],
   );
 }
 

@@ -81,7 +81,7 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
   const caption = isShort ? `Expected ${mismatch.expected}, got ${mismatch.actual}` : "";
   const recorded = buildRecording(trace, { ...run, failure, caption });
   const account = narrate(trace, recorded);
-  const { lines, faults, events } = account
+  const { lines, events } = account
     ? toFailureTrace(account, trace, run.injectedFaults)
     : buildFailureTrace(trace, {
         ...run,
@@ -92,7 +92,6 @@ export function buildFailureReport(run: FailingRun, shown?: ShownCause): Failure
   const viewerData = {
     recording: recorded,
     description,
-    faults,
     keyEvents: events,
     sources: listExecutedSources(recorded),
     ...cause,

@@ -10,8 +10,6 @@ export interface ViewerData extends Pick<TestOutcome, "description" | "cause"> {
   readonly test: string;
   /** The run, with its failure and the replay string that reproduces it. */
   readonly recording: Recording;
-  /** One description per injected fault, such as "the 3rd message from n1 to n2 is lost". */
-  readonly faults: readonly string[];
   /** The numbers of the events in the failure trace that the terminal prints. */
   readonly keyEvents: readonly number[];
   /** The text of the submission's files in which a handler of the run executed anything, by name. */

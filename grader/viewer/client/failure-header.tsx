@@ -9,14 +9,14 @@ const maxListedFaults = 2;
 
 /** Renders what happened, the rule that it violates, the injected faults and the replay command. */
 export function FailureHeader({ data }: { data: ViewerData }) {
-  const { part, test, recording, description, faults, cause } = data;
-  const { rule, anomalyName = "The test failed", message = "" } = recording.failure ?? {};
+  const { part, test, recording, description, cause } = data;
+  const { rule, anomalyName = "The test failed", message = "", faults = [] } = recording.failure ?? {};
   const requirement = formatRule(rule);
   const isFaultFree = recording.events.every(
     ({ kind }) => kind !== "crash" && kind !== "lost" && kind !== "cut",
   );
   const noFaults = isFaultFree ? "No injected faults" : "All faults are scripted by the scenario";
-  const items = faults.map((fault) => <li>{toVisibleText(fault)}</li>);
+  const items = faults.map(({ text }) => <li>{toVisibleText(text)}</li>);
   return (
     <header class="summary">
       <div class="failure">

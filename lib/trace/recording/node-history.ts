@@ -101,6 +101,18 @@ export class NodeHistory {
     return fields.sort((a, b) => rank(a) - rank(b));
   }
 
+  /** Lists the records that the node once wrote, but has neither before nor after a transition. The latest to be touched come first. */
+  listAbsentRecords({
+    index,
+    before,
+    after,
+  }: Pick<RecordedTransition, "index" | "before" | "after">): FieldValues[] {
+    const earlier = this.transitions.filter((transition) => transition.index <= index).reverse();
+    return [...new Set(earlier.flatMap(({ writtenKeys }) => [...writtenKeys]))]
+      .filter((key) => [before, after].every(({ written }) => readOwn(written.records, key) === undefined))
+      .map((key) => this.#readField({ where: "record", path: [key] }, before, after));
+  }
+
   /** Lists the transitions that changed a field, in order, each with the field's values around it. */
   listChanges(place: FieldPlace): (FieldValues & { readonly transition: RecordedTransition })[] {
     const part = place.where === "memory" ? "memory" : "written";

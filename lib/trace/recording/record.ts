@@ -1,9 +1,19 @@
-import { formatReplay, parseReplay, type RunResult, run, type Scenario } from "#lib/nemesis";
-import { type Failure, MisuseError } from "#lib/sim";
+import {
+  formatReplay,
+  type InjectedFault,
+  parseReplay,
+  type RunResult,
+  run,
+  type Scenario,
+} from "#lib/nemesis";
+import { type Failure, type MessageCitation, MisuseError } from "#lib/sim";
+import { describeFaults } from "../fault-text.ts";
+import { listLineRows } from "../lines.ts";
 import { Trace } from "../trace.ts";
+import { listOperationTopics } from "../witnesses.ts";
 import { findDecisiveRow } from "./decisive-row.ts";
 import { listEvents } from "./recorded-events.ts";
-import type { RecordedActor, RecordedEvent, Recording } from "./recording.ts";
+import type { RecordedActor, RecordedEvent, RecordedFault, Recording } from "./recording.ts";
 
 /** What is known about a run besides its trace. A `RunResult` has these fields, and a test may have none of them. */
 export interface RecordingOptions
@@ -72,7 +82,7 @@ export function buildRecording(trace: Trace, options: RecordingOptions = {}): Re
       actor: "",
       note: options.failure.message,
     });
-  const failure = describeFailure(events, actors, options);
+  const failure = describeFailure(trace, events, actors, options);
   return {
     ...(options.replay !== undefined && { replay: options.replay }),
     ...(trace.takeover !== undefined && { takeover: trace.takeover }),
@@ -107,9 +117,10 @@ function listActors(events: readonly RecordedEvent[], nodes: readonly string[]):
 
 /** Describes the failure. It concerns the actors among its subjects, or else the one whose event revealed it. */
 function describeFailure(
+  trace: Trace,
   events: readonly RecordedEvent[],
   actors: readonly RecordedActor[],
-  { failure, history, caption }: RecordingOptions,
+  { failure, history, caption, injectedFaults = [] }: RecordingOptions,
 ): Recording["failure"] {
   const violation = events.findLast(({ kind }) => kind === "violation");
   if (!violation) return undefined;
@@ -124,7 +135,12 @@ function describeFailure(
   const named = actors.filter(({ id, kind }) => words.has(id) && kind !== "peer");
   const servers = actors.filter(({ kind }) => kind === "server");
   const culprit = servers.length === 1 ? servers[0]?.id : events[violation.cause ?? -1]?.actor;
+  const cited = (failure?.anomaly?.citations ?? []).flatMap(listCitedFields);
+  const topics = listOperationTopics(witnesses);
+  const subjects = [...new Set([...words, ...topics, ...cited])];
   return {
+    subjects,
+    faults: listFaults(trace, injectedFaults, new Set(subjects)),
     ...(failure?.anomaly && !failure.anomaly.rule.isImplicit && { rule: failure.anomaly.rule }),
     ...(failure?.anomaly?.name && { anomalyName: failure.anomaly.name }),
     message,
@@ -132,4 +148,31 @@ function describeFailure(
     ...(caption !== undefined && { caption }),
     actors: named.length > 0 || !culprit ? named.map(({ id }) => id) : [culprit],
   };
+}
+
+/** Lists the names of the fields by which a failure cites a message. */
+function listCitedFields({
+  sender,
+  receiver,
+  isLast,
+  traceRow,
+  mark,
+  type,
+  ...fields
+}: MessageCitation): string[] {
+  return Object.keys(fields);
+}
+
+function listFaults(
+  trace: Trace,
+  faults: readonly InjectedFault[],
+  subjects: ReadonlySet<string>,
+): RecordedFault[] {
+  if (faults.length === 0) return [];
+  const numbers = new Map(listLineRows(trace).map((row, i) => [row, i + 1]));
+  return describeFaults(trace, faults, subjects).map(({ text, row, rows, delayMs }) => {
+    // A message has an event of its own only if it never arrived, and otherwise one for each arrival.
+    const events = (numbers.has(row) ? [row] : rows).flatMap((each) => numbers.get(each) ?? []);
+    return { text, events, ...(delayMs && { delayMs }) };
+  });
 }

@@ -35,9 +35,23 @@ export interface Recording {
     /** The name of the anomaly, such as "Lost write". */
     readonly anomalyName?: string;
     readonly actors: readonly string[];
+    /** The keys, IDs, values and field names that the failure is about. */
+    readonly subjects?: readonly string[];
+    /** The injected faults, in the order in which they took effect. A script's own faults aren't among them. */
+    readonly faults?: readonly RecordedFault[];
     /** What a drawing says in place of the message, where that is shown next to it. */
     readonly caption?: string;
   };
+}
+
+/** An injected fault of a failing run, or a group of related ones. */
+export interface RecordedFault {
+  /** One sentence without a final period, such as "the 3rd message from n1 to n2 is lost". */
+  readonly text: string;
+  /** The numbers of the events that show it: a crash, a fault's own event, or the deliveries and losses of messages. */
+  readonly events: readonly number[];
+  /** The time by which it delayed the message of those events, in ms. */
+  readonly delayMs?: number;
 }
 
 /** One participant in a recorded run. */

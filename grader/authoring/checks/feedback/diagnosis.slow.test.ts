@@ -165,8 +165,8 @@ test("a cluster's run shrinks to a few faults, and its replay string fails alike
     viewerData,
   } = (await shrinkClusterFailure(bug)) ?? {};
   expect(anomaly?.rule.id).toBe("durability");
-  expect(viewerData?.faults.length).toBeGreaterThan(0);
-  expect(viewerData?.faults.length).toBeLessThanOrEqual(3);
+  expect(viewerData?.recording.failure?.faults?.length).toBeGreaterThan(0);
+  expect(viewerData?.recording.failure?.faults?.length).toBeLessThanOrEqual(3);
   expect(trace.length).toBeGreaterThan(3);
   expect(trace.length).toBeLessThanOrEqual(25);
   const { hasFailed, lines } = await replay({ root: projectRoot, ...bug, seed: 0, runs: 200, target });

@@ -1,6 +1,6 @@
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { FunctionLinks, ShortenedText } from "#drawing/code-links.tsx";
-import { OutputLines } from "#drawing/inspector.tsx";
+import { OutputLines } from "#drawing/event-output.tsx";
 import { toVisibleText } from "#drawing/visible-text.ts";
 import type { FailureReport, ShownCall } from "#engine/replay/failure-report.ts";
 import type { Mismatch } from "#engine/testkit/assert.ts";

@@ -91,22 +91,25 @@ function FailureView({ state, isRunning, part, test, example, link }: FailureVie
   const rule = formatRule(anomaly?.rule);
   const hasCallOutput = report?.calls?.shown.some((call) => call.printed.length > 0);
   const text = mismatch ? `${mismatch.label}:` : (description ?? message);
+  // On a wide screen the verdict is in sight below the code, so the pane repeats it only if it has nothing else to show.
+  const hasEvidence = run !== undefined || (report?.calls?.shown.length ?? 0) > 0;
+  const repeated = hasEvidence ? "if-narrow" : undefined;
   return (
     <section class="verdict">
       {run && state && (
         <RunView {...{ run, link, cause }} texts={state.texts} replacedLayers={listReplacedLayers(part)} />
       )}
-      <article class={test.status}>
-        <h3>
+      <article class={`${test.status} ${hasEvidence && (run || !mismatch) ? "if-narrow" : ""}`}>
+        <h3 class={repeated}>
           <LinkedText text={nameFailure(test)} onGoTo={onGoTo} />
         </h3>
-        <p>
+        <p class={repeated}>
           <LinkedText text={where && !thrownAt?.length ? `${text} ${where}` : text} onGoTo={onGoTo} />
         </p>
         {mismatch && <MismatchView mismatch={mismatch} />}
         {mismatch?.note && <p>{mismatch.note}.</p>}
         {!isLoadError(test) && (
-          <p>
+          <p class={repeated}>
             <b>{rule ? "Rule:" : "Test:"}</b> <LinkedText text={rule ?? test.name} onGoTo={onGoTo} />
           </p>
         )}

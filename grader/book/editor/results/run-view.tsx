@@ -2,16 +2,14 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { keepFitted } from "#book/figures/fit-figure.ts";
 import type { CodeFocus, SelectEvent } from "#drawing/code-links.tsx";
-import { EventList } from "#drawing/event-list.tsx";
 import { findScene } from "#drawing/find-scene.ts";
-import { Inspector } from "#drawing/inspector.tsx";
-import { RunDebugger, useEventIndexes } from "#drawing/run-debugger.tsx";
+import { RunDebugger } from "#drawing/run-debugger.tsx";
 import type { Scene } from "#drawing/scene.ts";
+import { readDiagramRun } from "#drawing/space-time/diagram-events.ts";
 import { canTakeOver } from "#engine/replay/takeover/original-moves.ts";
 import { chooseOpeningEvent, type RunViewerData } from "#engine/replay/viewer-data.ts";
 import type { FailureCause } from "#engine/runner/worker/journal.ts";
-import { pluralize } from "#lib/text";
-import { listRecordedLines, type RecordedEvent } from "#lib/trace";
+import type { RecordedEvent } from "#lib/trace";
 import type { LineMark } from "../keyframe-marks.ts";
 import type { FileContents } from "../storage/file-storage.ts";
 import type { WorkspaceFiles } from "../storage/workspace-files.ts";
@@ -36,8 +34,6 @@ interface RunViewProps {
   readonly texts: FileContents;
   readonly link: RunLink;
   readonly cause?: FailureCause | undefined;
-  /** @default "Failing run" */
-  readonly title?: string;
   /** The number of the event to open on. @default that of the cause, or else of the decisive handler */
   readonly event?: number | undefined;
   readonly replacedLayers?: readonly string[] | undefined;
@@ -56,27 +52,19 @@ export function useScene(slug: string): { readonly scene: Scene | undefined } | 
 }
 
 /** Steps through a failing run, and reports each event to the editor. */
-export function RunView({
-  run,
-  texts,
-  link,
-  cause,
-  title = "Failing run",
-  event,
-  replacedLayers,
-}: RunViewProps) {
-  const { recording } = run;
+export function RunView({ run, texts, link, cause, event, replacedLayers }: RunViewProps) {
+  const { recording, keyEvents } = run;
   const loaded = useScene(link.workspace.slug);
-  const indexes = useEventIndexes(recording);
+  const { events } = readDiagramRun(recording);
   const opening = useMemo(() => event ?? chooseOpeningEvent(run), [run]);
   const [{ selected, focus }, setPlace] = useState<{ selected: number; focus?: CodeFocus | undefined }>({
     selected: opening,
   });
-  // The player reports the event again when it arrives there.
   const onSelect: SelectEvent = (number, target) =>
     setPlace((old) => (old.selected === number && !target ? old : { selected: number, focus: target }));
-  const current = indexes.has(selected) ? selected : opening;
-  const mainEvent = recording.events[indexes.get(current) ?? -1];
+  const findEvent = (wanted: number) => events.find(({ number }) => number === wanted);
+  const { number: current = opening, source: mainEvent } =
+    findEvent(selected) ?? findEvent(opening) ?? events.at(-1) ?? {};
   const isInitial = useRef(true);
   // The diagnosis may find the cause while the reader is already looking at the run.
   useLayoutEffect(() => onSelect(opening), [opening]);
@@ -97,12 +85,11 @@ export function RunView({
     <div class="run">
       <CurrentCode link={link} />
       <RunDebugger
-        {...{ recording, title, current, onSelect }}
+        {...{ recording, keyEvents, current, onSelect }}
         scene={loaded.scene}
         sources={texts}
         controls={takeover}
       />
-      <RunDetails {...{ run, current, onSelect }} />
     </div>
   );
 }
@@ -135,37 +122,6 @@ export function TakeoverButton({ recording, keyframe, instead, link, replacedLay
     <button type="button" class="take-over" onClick={takeOver}>
       {instead ? "Take over a similar run" : "Take the controls"}
     </button>
-  );
-}
-
-interface RunDetailsProps {
-  readonly run: RunViewerData;
-  readonly current: number;
-  readonly onSelect: SelectEvent;
-}
-
-function RunDetails({ run, current, onSelect }: RunDetailsProps) {
-  const [isOpen, setOpen] = useState(false);
-  const [lines, keyEvents] = useMemo(
-    () => [isOpen ? listRecordedLines(run.recording) : [], new Set(run.keyEvents)] as const,
-    [run, isOpen],
-  );
-  return (
-    <details class="run-details" open={isOpen} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
-      <summary>Every event, and the details of this one</summary>
-      {isOpen && <EventList {...{ lines, current, keyEvents, onSelect }} />}
-      {isOpen && <Inspector recording={run.recording} {...{ current, onSelect }} />}
-      {run.faults.length > 0 && (
-        <>
-          <h4>{pluralize(run.faults.length, "injected fault")}</h4>
-          <ol>
-            {run.faults.map((text) => (
-              <li>{text}</li>
-            ))}
-          </ol>
-        </>
-      )}
-    </details>
   );
 }
 

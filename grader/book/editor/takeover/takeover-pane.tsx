@@ -155,7 +155,7 @@ function Playback({
   link: RunLink;
 }) {
   const { recording, failure } = position;
-  const run = useMemo(() => ({ recording, faults: [], keyEvents: [] }), [position]);
+  const run = useMemo(() => ({ recording, keyEvents: [] }), [position]);
   const event = failure ? undefined : listMoveEvents(position).find(({ number }) => number)?.number;
-  return <RunView title="Your run" {...{ run, texts, link, event }} />;
+  return <RunView {...{ run, texts, link, event }} />;
 }
