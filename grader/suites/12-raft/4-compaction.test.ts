@@ -51,7 +51,7 @@ describe("Step 4: Obsolete snapshots", () => {
   test("a follower's log, vote and application stay consistent wherever a snapshot ends (Figure 13)", () => {
     checkEvents(work, followerSweep, { through: "compaction", isNewOnly: true });
     checkEvents(work, obsoleteSnapshotSweep, { through: "compaction" });
-    checkBasicRuns(work, "compaction", [basics.repeatSnapshot]);
+    checkBasicRuns(work, "compaction", [basics.repeatSnapshot, basics.coverNewEntries]);
   });
 
   test("the application misses nothing when snapshots and entries arrive in the same millisecond (Figure 13)", () =>

@@ -124,6 +124,24 @@ function listCommitSteps(peerCount: number): { readonly [name: string]: Step } {
   };
 }
 
+/** Commits a transaction while an earlier one is still being retransmitted, which must not give the new decision away. */
+function createSecondCommit(hasInquiries: boolean): CrashWorkload<CoordinatorMessage, CoordinatorModel> {
+  return {
+    description: "c gets the last yes for a second transaction, while the first has no Ack",
+    setUp(c, node) {
+      for (const step of [submit, voteAll, submit, voteOnSecond(0)]) {
+        step(c, node);
+        node.settle();
+      }
+    },
+    run: voteOnSecond(1),
+    finish(c, node) {
+      if (hasInquiries) node.deliver(getPeer(c, 1), { type: "Inquire", id: c.ids[1] as TransactionId });
+      finishRun(c, node);
+    },
+  };
+}
+
 /** Crashes c at every step of a commit, with one to five participants. They then ask about it at once, and repeat their votes. */
 export function checkCommitPoint(work: Exercise, hasInquiries: boolean): void {
   for (const peerCount of [2, 1, 3, 4, 5]) {
@@ -154,6 +172,7 @@ export function checkCommitPoint(work: Exercise, hasInquiries: boolean): void {
         },
       }),
     );
+    if (peerCount === 2) workloads.push(createSecondCommit(hasInquiries));
     checkCrashSweep((random, node) => new CoordinatorModel(work, options, random, node), ...workloads);
   }
 }

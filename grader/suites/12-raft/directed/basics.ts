@@ -366,6 +366,16 @@ export function repeatSnapshot(scene: RaftScene): void {
   repeatPastTimeout(scene.model, () => scene.sendSnapshot(scene.rival, 2));
 }
 
+/** A server that batches hasn't synced the entries yet, although they are committed and it needs no snapshot of them. */
+export function coverNewEntries(scene: RaftScene): void {
+  scene.run.step("n1 got two committed entries, and a snapshot of them in the same millisecond");
+  scene.sendEntries(scene.elect(), 0);
+  scene.pause();
+  scene.extend(scene.rival, 2);
+  scene.sendEntries(scene.rival, 0);
+  scene.sendSnapshot(scene.rival, 2);
+}
+
 export function leadFromRecoveredSnapshot(scene: RaftScene): void {
   scene.run.step("n1 installed a snapshot");
   scene.elect();

@@ -253,6 +253,23 @@ export class RaftScene {
     this.pause();
   }
 
+  /** Sends, without letting time pass, the messages whose answers would give away a term or an entry that isn't durable yet. */
+  query(): void {
+    const { node, state } = this;
+    const { inFlight } = node.network;
+    // The server's own requests are answered first, and then those answers arrive.
+    for (let round = 0; round < 2; round++)
+      for (const envelope of inFlight.splice(0)) node.transmit(envelope);
+    const { rivalTerms } = state.cluster;
+    const deposed = rivalTerms.find(({ term }) => term < state.maxTerm);
+    if (deposed) this.sendEntries(deposed, 0, 0);
+    if (state.maxTerm > 1) this.askForVote(straggler, state.maxTerm - 1);
+    const current = rivalTerms.find(({ term }) => term === state.maxTerm);
+    if (!current) return;
+    this.sendEntries(current, current.log.length);
+    if (this.has.compaction && current.commitIndex > 0) this.sendSnapshot(current, current.commitIndex);
+  }
+
   /** Has a peer ask for a vote. By default, it has all of the server's entries that a candidate of that term can have. */
   askForVote(from: NodeId, term: number, last?: LastEntry): void {
     const { cluster, log } = this.state;

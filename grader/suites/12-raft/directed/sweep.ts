@@ -125,6 +125,7 @@ export function checkCrashes(
     ({ start, event }): CrashWorkload<RaftMessage, RaftScene> => ({
       setUp: (scene) => prepare(scene, start),
       run: (scene) => perform(scene, event),
+      query: (scene) => scene.query(),
       finish(scene) {
         scene.pause();
         sweep.probe(scene);

@@ -206,7 +206,8 @@ export class RaftContract {
       case "AppendEntriesReply":
         return this.#follower.onAppendReply(to, message);
       case "InstallSnapshotReply":
-        return this.#follower.onSnapshotReply(to, message);
+        this.#follower.onSnapshotReply(to, message);
+        return this.#disk.onSnapshotAck(to, message);
       case "Refused":
         return this.#application.onRefused(message, this.leader);
       case "Apply":

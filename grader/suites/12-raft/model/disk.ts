@@ -1,7 +1,7 @@
 import { fail } from "#engine/testkit/index.ts";
 import { canonical, type DiskWrite, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import type { AppendEntries, Entry, RaftMessage } from "#protocol/12-raft";
+import type { AppendEntries, Entry, InstallSnapshotReply, RaftMessage } from "#protocol/12-raft";
 import { anomalies } from "../rules.ts";
 import { readSenderTerm } from "../scenarios/invariants.ts";
 import { describeLog, describeRange, getTerm } from "./logs.ts";
@@ -87,6 +87,17 @@ export class DiskRules {
       );
     }
     if (message.type === "Restore") this.#checkSnapshotSaved(message.lastIncludedIndex, "sent Restore");
+  }
+
+  /** A server that needs no snapshot may rely on its log instead, but then that must be durable. */
+  onSnapshotAck(to: NodeId, { term, matchIndex }: InstallSnapshotReply): void {
+    const { durableIndex, maxTerm } = this.#state;
+    if (matchIndex <= durableIndex || term < maxTerm || !this.#isUnsaved(`snapshot ${matchIndex}`)) return;
+    fail(
+      anomalies.snapshotNotDurable.of(self, to),
+      `${self} acknowledged a snapshot through entry ${matchIndex} to ${to}, but it hasn't persisted that snapshot, ` +
+        `and its log is durable only through index ${durableIndex}. Expected a sync first`,
+    );
   }
 
   onSync(): void {

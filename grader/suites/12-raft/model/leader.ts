@@ -244,9 +244,15 @@ export class LeaderRules implements OwnTerm {
     const where =
       `it knows entry ${index} to be ${verb} on ${only}${holders.length} of the ` +
       `${this.members.length} members${holders.length > 0 ? ` (${holders.join(", ")})` : ""}`;
-    return term === this.term
-      ? where
-      : `${where}, and that entry is from term ${term}, with nothing from term ${this.term} committed after it`;
+    if (term === this.term) return where;
+    // If the leader's own unsynced copy would make a majority for a later entry, that is likelier to be the mistake than Figure 8.
+    const getMatch = (id: NodeId) => (id === self ? this.log.length : this.#getFollower(id).maxMatch);
+    const later = findMajorityValue(this.members, getMatch);
+    const unsynced = later > this.#storedIndex && getTerm(this.log, later) === this.term;
+    return (
+      `${where}, and that entry is from term ${term}, with nothing from term ${this.term} committed after it` +
+      (unsynced ? `. Entry ${later} has a majority only with ${self}'s own copy, which isn't synced yet` : "")
+    );
   }
 
   /** Brings the bounds up to date, and checks the deadlines that depend on them. */
