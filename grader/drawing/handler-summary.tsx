@@ -40,7 +40,8 @@ export function HandlerSummary(props: HandlerSummaryProps) {
     () => describeHandler(recording, handler),
     [recording, handler],
   );
-  const [showsAll, setShowsAll] = useState(actions.length <= maxActions);
+  const [isUnfolded, setUnfolded] = useState(false);
+  const showsAll = isUnfolded || actions.length <= maxActions;
   // Timers are the first to be folded, since a test sees only messages and the disk.
   const isTimer = ({ effects }: HandlerAction) => Number(effects?.[0]?.kind.endsWith("Timer"));
   const unfolded = actions.toSorted((a, b) => isTimer(a) - isTimer(b)).slice(0, maxActions - 1);
@@ -73,7 +74,7 @@ export function HandlerSummary(props: HandlerSummaryProps) {
         {kept.length < actions.length && (
           <li>
             →{" "}
-            <button type="button" class="run-link" onClick={() => setShowsAll(true)}>
+            <button type="button" class="run-link" onClick={() => setUnfolded(true)}>
               {pluralize(actions.length - kept.length, "other effect")}
             </button>
           </li>

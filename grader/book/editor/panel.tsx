@@ -43,7 +43,9 @@ export function Panel(model: WorkbenchModel) {
     onKeyframe: model.showKeyframe,
   };
   return (
-    <div id="panel">
+    // biome-ignore lint/a11y/useSemanticElements: The page has a main element, which is hidden behind the panel.
+    <div id="panel" role="main">
+      <h1 class="visually-hidden">{`${part.part} ${part.title}`}</h1>
       <div class="bar">
         <button type="button" class="plain" onClick={() => showPanel(undefined)}>
           ← Back to the <span class="if-wide">lesson</span>

@@ -33,14 +33,18 @@ export function FaultList({ events, onSelect }: FaultListProps) {
       <b>Faults:</b>{" "}
       {shown.map(([label, [first, ...repeats]], i) => [
         i > 0 && " · ",
-        <button
-          type="button"
-          class="run-link"
+        // Unlike a button, a link can break across lines.
+        <a
+          href={`#event-${first?.number}`}
           title={first?.faultText && toVisibleText(first.faultText)}
-          onClick={() => first && onSelect(first.number)}
+          onClick={(event) => {
+            event.preventDefault();
+            event.stopPropagation();
+            if (first) onSelect(first.number);
+          }}
         >
           {toVisibleText(repeats.length > 0 ? `${label} ${repeats.length + 1} times` : label)}
-        </button>,
+        </a>,
       ])}
       {shown.length < groups.size && [
         " · ",

@@ -141,6 +141,7 @@ export class RowWriter {
     const chosen = new Map<string, ShownField>();
     let left = room;
     for (const field of ranked) {
+      if ((scores.get(field.name) ?? 0) < -1) break;
       const valueRoom = left - field.name.length - 3;
       const isShortenable = isObject(fields[field.name]) || field.value.length > maxValueLength / 2;
       // The last field needs no comma.

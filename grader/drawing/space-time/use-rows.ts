@@ -7,7 +7,7 @@ import { type DiagramRow, getBottom, stackRows } from "./rows.ts";
 
 /** A run of up to this many events is shown whole. */
 const maxWholeEvents = 30;
-/** If a long run has fewer key events than this, it also opens on those just before the selected one. */
+/** If a long run has fewer key events than this, it also opens on the handlers just before the selected one. */
 const minOpeningEvents = 8;
 
 /** The heights of rows, in pixels. */
@@ -81,8 +81,9 @@ function chooseOpeningEvents(
   );
   const numbers = new Set(shown.map(({ number }) => number));
   // The violation has a row, but isn't an event.
-  for (const { number } of events.toReversed())
-    if (number < selected && numbers.size <= minOpeningEvents) numbers.add(number);
+  for (const { number, source } of events.toReversed())
+    if (number < selected && source.effectCount !== undefined && numbers.size <= minOpeningEvents)
+      numbers.add(number);
   return numbers;
 }
 

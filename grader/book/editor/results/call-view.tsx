@@ -31,10 +31,10 @@ export function CallView({ calls: { shown, omittedCount }, texts, link }: CallVi
   if (shown.length === 0) return null;
   return (
     <div class="call-list">
-      <h4>
+      <h3>
         What the test did{" "}
         {omittedCount > 0 && <small>{`${shown.length} of its ${omittedCount + shown.length} calls`}</small>}
-      </h4>
+      </h3>
       <ol>
         {shown.map((call) => (
           <li key={call.number} aria-current={call.number === selected?.number}>
