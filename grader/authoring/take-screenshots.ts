@@ -66,11 +66,10 @@ try {
     style: ".top-bar { display: none !important } .hero { height: 100vh; padding-block: 0 !important }",
   });
 
-  const page = await openPage("01-first-node", 1280, 860, 1.5);
+  const page = await openPage("01-first-node", 1280, 720, 1.5);
   await page.locator('.grade-step[data-editor="01.1"]').last().dispatchEvent("click");
   await page.getByRole("button", { name: "See the run" }).click();
-  await page.locator("#results .card-caption", { hasText: "crashes" }).waitFor();
-  await page.getByText("Every event").click();
+  await page.locator("#results .handler-summary", { hasText: "crashes" }).waitFor();
   await page.getByText("No type errors").waitFor();
   await page.screenshot({
     path: join(projectRoot, "chapters/images/workbench.png"),

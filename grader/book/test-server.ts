@@ -141,7 +141,7 @@ export async function chooseFromMenu(page: Page, name: string | RegExp): Promise
 export async function selectFailure(page: Page, name: RegExp): Promise<void> {
   await chooseFromMenu(page, "All tests");
   await page.locator(".checklist").getByRole("button", { name }).first().click();
-  await page.locator("#results .player").waitFor();
+  await page.locator("#results .run-debugger").waitFor();
 }
 
 /** Calls the listener with each uncaught error, apart from those that a test's own scripts cause in a worker's sandboxed frame. */

@@ -2,10 +2,24 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import type { Page } from "playwright-core";
 
-/** Audits a page, or one element, with axe-core, and lists each serious or critical violation. */
-export async function listSeriousViolations(page: Page, selector?: string): Promise<string[]> {
+/** Audits a page, or one element, with axe-core, and lists each violation whose impact is one of these. */
+async function audit(
+  page: Page,
+  selector: string | undefined,
+  impacts: readonly string[],
+): Promise<string[]> {
   await page.evaluate(readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"));
   return await page.evaluate(`axe.run(${selector ? JSON.stringify(selector) : "document"}).then(({ violations }) => violations
-    .filter(({ impact }) => impact === "serious" || impact === "critical")
+    .filter(({ impact }) => ${JSON.stringify(impacts)}.includes(impact))
     .flatMap(({ id, nodes }) => nodes.map(({ target }) => id + ": " + target)))`);
+}
+
+/** Lists each serious or critical violation that axe-core finds in a page, or in one element. */
+export function listSeriousViolations(page: Page, selector?: string): Promise<string[]> {
+  return audit(page, selector, ["serious", "critical"]);
+}
+
+/** Lists every violation that axe-core finds in a page. */
+export function listViolations(page: Page): Promise<string[]> {
+  return audit(page, undefined, ["minor", "moderate", "serious", "critical"]);
 }

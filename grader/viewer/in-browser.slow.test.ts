@@ -41,15 +41,14 @@ describeInBrowser("the trace viewer in a browser", () => {
 
   const selectedRow = (page: Page) => page.getByRole("option", { selected: true });
 
-  /** Waits until the list, the inspector and the player all show the event. */
   async function expectEvent(page: Page, number: number): Promise<void> {
-    const read = async () => [
-      await selectedRow(page).locator(".event-number").innerText(),
-      /\d+/.exec(await page.locator(".inspector h2").innerText())?.[0],
-      /event (\d+)/.exec(await page.locator(".player-transport").innerText())?.[1],
-    ];
-    await expect.poll(read, { timeout: 20_000 }).toEqual(Array(3).fill(String(number)));
+    await expect
+      .poll(() => selectedRow(page).getAttribute("id"), { timeout: 20_000 })
+      .toBe(`event-${number}`);
   }
+
+  const listShown = async (page: Page) =>
+    (await page.locator(".row-number").allInnerTexts()).filter(Boolean).map(Number);
 
   async function press(page: Page, ...keys: readonly string[]): Promise<void> {
     for (const key of keys) await page.keyboard.press(key);
@@ -84,20 +83,24 @@ describeInBrowser("the trace viewer in a browser", () => {
       .locator(`.history-bar[title$="invoked at ${invokedMs} ms, ok at ${returnedMs} ms"]`)
       .first()
       .click();
-    await expect.poll(() => selectedRow(page).locator(".event-time").innerText()).toBe(`${returnedMs} ms`);
+    await expect
+      .poll(() => selectedRow(page).locator(":scope > :last-child").textContent())
+      .toBe(`${returnedMs} ms`);
     await expect.poll(() => listSeriousViolations(page)).toEqual([]);
     await page.emulateMedia({ media: "print" });
-    await expect.poll(() => page.locator(".player").isVisible()).toBe(false);
+    await expect.poll(() => page.locator(".run-debugger").isVisible()).toBe(false);
     await expect
       .poll(async () => (await page.locator(".printed .event-number").allInnerTexts()).map(Number))
       .toEqual(data.keyEvents);
     await page.close();
   });
 
-  test("keeps the player, the list and the inspector on the same event, by keyboard and by pointer", async () => {
+  test("selects events by keyboard and by pointer", async () => {
     const data = await getSampleRun("forgets-what-it-told");
     const page = await open(data);
     const last = getLastNumber(data);
+    await page.getByRole("button", { name: /^Show all/ }).click();
+    await page.getByRole("listbox").focus();
     await press(page, "End", "ArrowLeft", "k", "k", "ArrowRight");
     await expectEvent(page, last - 2);
     await press(page, "Home", "ArrowLeft");
@@ -133,23 +136,32 @@ describeInBrowser("the trace viewer in a browser", () => {
     await page.keyboard.type("request writes");
     await expect
       .poll(() => page.getByRole("status").innerText())
-      .toBe(`${matches.length} of ${lines.length} events`);
+      .toBe(`${matches.length} of ${lines.length - 1} events`);
     await press(page, "Enter");
     await expectEvent(page, matches[0]?.number ?? 0);
-    const inspector = page.locator(".inspector");
+    const details = page.locator(".handler-summary");
     await expect
-      .poll(() => inspector.innerText())
-      .toMatch(/type: "Request".*writes .*server\.ts:12.*sends Done/s);
+      .poll(() => details.innerText())
+      .toMatch(/receives Request.*writes .*server\.ts:12.*sends Done/s);
     await expect.poll(() => page.locator(".node-field.changed").count()).toBeGreaterThan(0);
     await page.getByRole("searchbox").fill("");
-    const link = inspector.getByRole("button", { name: /^sent in/ });
+    const link = details.getByRole("button", { name: /^sent in/ });
     const sender = Number(/\d+/.exec(await link.innerText())?.[0]);
     await link.click();
     await expectEvent(page, sender);
-    await page.getByLabel("Key events only").check();
-    await expect
-      .poll(async () => (await page.locator(".event-window .event-number").allInnerTexts()).map(Number))
-      .toEqual(data.keyEvents);
+    await page.close();
+  });
+
+  test("opens a long run on its key events, and expands a gap or follows a fault on request", async () => {
+    const data = await getSampleRun("done-twice");
+    const page = await open(data);
+    await expect.poll(() => listShown(page)).toEqual(expect.arrayContaining([...data.keyEvents]));
+    const count = (await listShown(page)).length;
+    expect(count).toBeLessThan(getLastNumber(data) / 2);
+    await page.locator(".fault-list a").first().click();
+    await expect.poll(() => selectedRow(page).locator(".event-fault").count()).toBeGreaterThan(0);
+    await page.locator(".diagram-row.gap").first().click();
+    await expect.poll(async () => (await listShown(page)).length).toBeGreaterThan(count);
     await page.close();
   });
 
@@ -165,13 +177,13 @@ describeInBrowser("the trace viewer in a browser", () => {
     await expect.poll(() => page.locator("script").count()).toBe(2);
     await expect.poll(() => page.locator("img").count()).toBe(0);
     await expect.poll(() => page.title()).not.toBe("taken over");
-    const rows = await page.locator(".event-window .event-what").allTextContents();
+    const rows = await page.getByRole("option").allTextContents();
     // Compare only up to the first non-printable character, which the viewer shows as an escape sequence.
     for (const [i, text] of hostileStrings.entries())
       expect(rows[2 * i]).toContain(
         text
           .replace(/[^ -~].*/su, "")
-          .slice(0, 100)
+          .slice(0, 30)
           .trim(),
       );
     expect(rows.join()).toContain("\\u{202e}right to left");
@@ -187,7 +199,7 @@ describeInBrowser("the trace viewer in a browser", () => {
     });
     await expect.poll(() => page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(360);
     await expect
-      .poll(async () => (await selectedRow(page).locator(".event-what").boundingBox())?.width)
+      .poll(async () => (await selectedRow(page).locator(".row-text").boundingBox())?.width)
       .toBeGreaterThan(80);
     await expect
       .poll(() => page.evaluate("getComputedStyle(document.body).backgroundColor"))
@@ -200,10 +212,7 @@ describeInBrowser("the trace viewer in a browser", () => {
     const data = buildLongRun(viewerLimits.maxEvents + 500);
     const page = await open(data);
     const last = getLastNumber(data);
-    await expect.poll(() => page.getByRole("status").innerText()).toBe("10,000 events");
-    await expect
-      .poll(() => page.locator(".card-title").innerText())
-      .toMatch(/without its first [\d,]+ events$/);
+    await page.getByText(/leaves out the run’s first [\d,]+ events/).waitFor();
     await press(page, "End");
     await expectEvent(page, last);
     await press(page, "Home");

@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, inject, test } from "vitest";
 import { loadPartOutlines, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { readStepSnapshots } from "#engine/variants/step-patches.ts";
+import { listViolations } from "#support/test-accessibility.ts";
 import { browser } from "#support/test-browser.ts";
 import { buildProgressScript } from "../sample-progress.ts";
 import {
@@ -38,10 +39,8 @@ async function grade(part: string): Promise<void> {
   await waitForVerdict(page);
 }
 
-/** Clicks an event in the list, and waits for the player to get there. */
+/** Clicks an event in the diagram, and waits until it is selected. */
 async function selectEvent(name: RegExp): Promise<void> {
-  // Without this, the player would glide there, and the inspector would show each step on the way.
-  await page.emulateMedia({ reducedMotion: "reduce" });
   const option = page.getByRole("option", { name }).first();
   await option.click();
   await option.and(page.locator('[aria-selected="true"]')).waitFor();
@@ -248,10 +247,9 @@ describeBook("the editor's feedback", () => {
         .poll(() => page.locator("#results .printed pre").innerText())
         .toBe("handling a request\nhandling a request");
     }
-    await page.getByText("Every event, and the details of this one").click();
     await selectEvent(/Add/);
     await page
-      .locator(".inspector")
+      .locator(".handler-summary")
       .getByText(/^server\.ts:\d+$/)
       .first()
       .waitFor();
@@ -262,7 +260,7 @@ describeBook("the editor's feedback", () => {
     await page.locator(".field-changes li", { hasText: "crash" }).getByRole("button").click();
     await page.locator(".handler-summary", { hasText: "s1 crashes" }).waitFor();
     await page.locator(".node-field.changed", { hasText: "lost" }).first().waitFor();
-    await page.locator("#results").getByRole("link", { name: "invariant 2" }).first().click();
+    await page.locator("#outcome").getByRole("link", { name: "invariant 2" }).first().click();
     await expect.poll(() => page.locator(":target").innerText()).toMatch(/^Durability/);
     await page.goBack();
     await page.locator("#workspace").waitFor();
@@ -291,7 +289,7 @@ describeBook("the editor's feedback", () => {
     await page.getByText("3 parts left in the core of chapter 01").waitFor();
   });
 
-  test("a logged value can be opened in full, and the player and the panel name the same event", async () => {
+  test("a logged value can be opened in full, and the diagram and the details name the same event", async () => {
     const value = '{ padding: "x".repeat(200), voters: new Map([["p4", { yes: 7 }]]) }';
     const server = readSolution("01-first-node/server.ts")
       .replace("ctx.disk.sync();", "")
@@ -299,14 +297,13 @@ describeBook("the editor's feedback", () => {
     await openChapter("01-first-node", { "server.ts": server });
     await grade("01.1");
     await selectFailure(page, /An acknowledged write survives/);
-    await page.getByText("Every event, and the details of this one").click();
     await selectEvent(/Add/);
     await page.locator(".run .event-output summary").click();
     await expect
       .poll(() => page.locator(".run .event-output").innerText())
       .toContain("Map { p4 => { yes: 7 } }");
-    const [, number] = /Event (\d+)/.exec(await page.locator(".inspector h2").innerText()) ?? [];
-    await page.locator(".run .player-transport").getByText(`event ${number}`, { exact: true }).waitFor();
+    const [, number] = /Event (\d+)/.exec(await page.locator(".handler-summary").innerText()) ?? [];
+    await page.locator(`#event-${number}[aria-selected="true"]`).waitFor();
   });
 
   test("a failure is explained even if the model checker needs a part that isn't written yet", async () => {
@@ -375,6 +372,7 @@ describeBook("the editor's feedback", () => {
     ]);
     await getButton("See the run").click();
     await page.locator(".server-logs .chip").first().waitFor();
+    await expect.poll(() => listViolations(page)).toEqual([]);
     const send = page.locator(".handler-summary li", { hasText: "sends AppendEntries" });
     await send
       .getByRole("button", { name: /^replication\.ts:/ })
@@ -393,12 +391,33 @@ describeBook("the editor's feedback", () => {
     await page.locator(".handler-summary", { hasText: "s1 crashes" }).waitFor();
     const row = page.locator(".node-field", { hasText: "seats" });
     await row.getByText("lost").waitFor();
-    await getButton("Previous step").click();
+    await expect.poll(() => page.locator(".row-number").allInnerTexts()).toEqual([..."123456", ""]);
+    await expect.poll(() => listViolations(page)).toEqual([]);
+    await page.keyboard.press("ArrowDown");
+    await page.locator(".handler-summary", { hasText: "s1 restarts" }).waitFor();
+    await page.locator("#event-1", { hasText: "amount 5" }).click();
     await page.locator(".handler-summary", { hasText: "s1 receives Add" }).waitFor();
     await row.getByText("history").click();
     await row.getByRole("button", { name: "Event 1" }).click();
     await page.locator(".ran-line", { hasText: "disk.set" }).waitFor();
     await getButton(/Back to the lesson/).click();
+    await expect.poll(() => listViolations(page)).toEqual([]);
+  });
+
+  test("a reading that a lesson links to opens beside the code", async () => {
+    await openChapter("12-raft");
+    await turnToPage(page, "12.5");
+    await page.keyboard.press("e");
+    await page.locator(".cm-content").waitFor();
+    await page
+      .locator('.page:not([hidden]) a[href="#the-whole-protocol-raft"]')
+      .first()
+      .dispatchEvent("click");
+    await page.getByRole("heading", { name: /^The whole protocol/ }).waitFor();
+    await page.getByTitle("Grade 12.5").waitFor();
+    await page.getByRole("link", { name: "Back to the lesson" }).click();
+    await page.getByRole("heading", { name: /^12\.5/ }).waitFor();
+    await page.getByTitle("Grade 12.5").waitFor();
   });
 
   test("a part that continues in another file links to it, and is still graded from there", async () => {

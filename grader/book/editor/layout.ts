@@ -1,5 +1,5 @@
 /* Opens and closes the workbench, which sits next to the text or, on a narrow screen, in its place. */
-import { findTarget, onPageTurn, showsExercise, updateArrows } from "../client/paging.ts";
+import { findTarget, getOpenPassage, onPageTurn, showsExercise, updateArrows } from "../client/paging.ts";
 import { readStored, removeStored, writeStored } from "../client/storage.ts";
 
 /** The block that was being read when the text was last visible, and its distance from the top of the window. */
@@ -54,16 +54,29 @@ export function closeWorkbench(): void {
 }
 
 /** Calls a function just before the browser follows a link into this chapter's text. */
-export function onTextLink(listener: () => void): void {
+export function onTextLink(listener: (link: HTMLAnchorElement) => void): void {
   document.addEventListener("click", ({ target }) => {
     const link = (target as Element).closest<HTMLAnchorElement>("a[href]:not([data-editor])");
-    if (link?.hash && link.pathname === location.pathname && isWorkbenchOpen()) listener();
+    if (link?.hash && link.pathname === location.pathname && isWorkbenchOpen()) listener(link);
   });
 }
 
-/** Makes the workbench give way to text that it would cover, and to each page without an exercise. */
+/**
+ * Makes the workbench give way to text that it would cover, and to each page without an exercise. A reading that a lesson
+ * links to is the exception. It opens beside the code, with a link back.
+ */
 export function followText(): void {
-  onTextLink(() => hasRoomForBoth() || closeWorkbench());
+  const wayBack = Object.assign(document.createElement("a"), {
+    className: "back-to-lesson",
+    textContent: "← Back to the lesson",
+  });
+  let linkedHash: string | undefined;
+  onTextLink((link) => {
+    if (!hasRoomForBoth()) return closeWorkbench();
+    if (link === wayBack || !link.closest(".page") || link.closest(".pager")) return;
+    linkedHash = link.hash;
+    if (showsExercise()) wayBack.href = `#${getOpenPassage()?.id}`;
+  });
   // This captures the click, since the button's own listener would open the workbench again.
   document.getElementById("write")?.addEventListener(
     "click",
@@ -75,10 +88,13 @@ export function followText(): void {
     { capture: true },
   );
   onPageTurn(() => {
+    wayBack.remove();
     if (showsExercise()) {
       if (readStored("workspace") === "open" && hasRoomForBoth()) setOpen(true);
       return;
     }
+    if (isWorkbenchOpen() && location.hash === linkedHash)
+      return document.querySelector("main")?.prepend(wayBack);
     const hadFocus = document.activeElement?.closest("#workspace");
     setOpen(false);
     if (hadFocus) document.querySelector<HTMLElement>(".page:not([hidden])")?.focus({ preventScroll: true });

@@ -1,5 +1,7 @@
 /* Whatever is too long to go below the code takes the lesson's place. */
 import { useLayoutEffect, useRef } from "preact/hooks";
+import type { PartRubric } from "#engine/course/rubric.ts";
+import { hasRoomForBoth } from "./layout.ts";
 import { Checklist, CurrentHints } from "./results/checklist.tsx";
 import { Comparison } from "./results/comparison.tsx";
 import { ResultsPane } from "./results/results-pane.tsx";
@@ -14,6 +16,11 @@ const titles: { readonly [name in PanelName]: string } = {
   comparison: "Your code and ours",
   skip: "What changed",
 };
+
+/** Gives screen readers a top-level heading, since the chapter's is on a page that is hidden. */
+export function WorkbenchHeading({ part }: { part: PartRubric }) {
+  return <h1 class="visually-hidden">{`Workbench: ${part.part} ${part.title}`}</h1>;
+}
 
 /** Renders the open panel, if any. It takes the focus, and on closing returns it to the control that opens it. */
 export function Panel(model: WorkbenchModel) {
@@ -43,9 +50,9 @@ export function Panel(model: WorkbenchModel) {
     onKeyframe: model.showKeyframe,
   };
   return (
-    // biome-ignore lint/a11y/useSemanticElements: The page has a main element, which is hidden behind the panel.
-    <div id="panel" role="main">
-      <h1 class="visually-hidden">{`${part.part} ${part.title}`}</h1>
+    // The panel hides the page's main element, and takes over its role. On a narrow screen, the whole workbench has done so.
+    <div id="panel" role={hasRoomForBoth() ? "main" : undefined}>
+      <WorkbenchHeading part={part} />
       <div class="bar">
         <button type="button" class="plain" onClick={() => showPanel(undefined)}>
           ← Back to the <span class="if-wide">lesson</span>

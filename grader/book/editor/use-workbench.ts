@@ -95,7 +95,7 @@ function useLesson({ workspace, rubric, target }: WorkbenchProps, uncoverText: (
   );
   const latestPart = useRef(lesson.part);
   useLayoutEffect(() => {
-    onTextLink(uncoverText);
+    onTextLink(() => uncoverText());
     onPageTurn(() => {
       uncoverText();
       const shown = findShownLesson(rubric);

@@ -9,7 +9,7 @@ import { fetchRubric } from "./grading/chapters.ts";
 import { discardVerdict } from "./grading/saved-verdict.ts";
 import { followText, openWorkbench, revealLinkedBlock } from "./layout.ts";
 import { openBesideLesson } from "./lesson.ts";
-import { Panel } from "./panel.tsx";
+import { Panel, WorkbenchHeading } from "./panel.tsx";
 import { Outcome } from "./results/outcome.tsx";
 import { StorageNotices } from "./storage/storage-notices.tsx";
 import { WorkspaceFiles } from "./storage/workspace-files.ts";
@@ -67,6 +67,7 @@ function Workspace(props: WorkbenchProps) {
       <Panel {...model} />
       <Divider />
       <section id="code" aria-label="Code">
+        {!model.panel && <WorkbenchHeading part={model.selection.part} />}
         <CodeBar {...model} />
         <StorageNotices workspace={props.workspace} />
         <div class="editor" ref={model.container} />
