@@ -108,7 +108,7 @@ function OriginLink({ recording, handler, current, events, onSelect }: HandlerSu
   const { kind, peer, cause = -1 } = recording.events[handler] ?? {};
   const effect = findOrigin(recording, handler);
   const sender = recording.actors.find(({ id }) => id === peer);
-  if (kind === "message" && sender?.kind !== "server")
+  if (kind === "message" && sender?.kind !== "server" && !effect)
     return <span class="remark">(played by the test)</span>;
   const earlier = recording.events[effect?.cause ?? -1];
   if (!effect || !earlier) return null;

@@ -99,8 +99,6 @@ describeInBrowser("the trace viewer in a browser", () => {
     const data = await getSampleRun("forgets-what-it-told");
     const page = await open(data);
     const last = getLastNumber(data);
-    await page.getByRole("button", { name: /^Show all/ }).click();
-    await page.getByRole("listbox").focus();
     await press(page, "End", "ArrowLeft", "k", "k", "ArrowRight");
     await expectEvent(page, last - 2);
     await press(page, "Home", "ArrowLeft");
