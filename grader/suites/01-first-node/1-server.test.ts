@@ -4,6 +4,7 @@ import type { Exercise, ServerMessage } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
 import {
   assertReply,
+  checkOverlappingRequests,
   checkRequestCrashes,
   readCollidingNames,
   ServerHarness,
@@ -146,6 +147,7 @@ describe("Step 4: Crashes and durability", () => {
         assertReply(actual, expected, anomalies.lostWrite.of(s1.seats), situation);
       });
     }
+    checkOverlappingRequests(createStockedServer, ["read", "sale"]);
   });
 
   test("the server answers any sequence of requests correctly, despite crashes", () => checkServer(true, 80));

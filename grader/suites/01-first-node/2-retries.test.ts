@@ -2,12 +2,14 @@ import { describe, test } from "vitest";
 import {
   assertEqual,
   assertThat,
+  checkIdsAfterEarlyCrash,
   checkNode,
   createMany,
   fuzz,
   LargeRun,
   largeCount,
   maxBatchMs,
+  RestartableHarness,
   vary,
 } from "#engine/testkit/index.ts";
 import { app, NodeHarness } from "#lib/sim";
@@ -270,6 +272,22 @@ function computeMean(values: readonly number[]): number {
   return Math.round(values.reduce((sum, value) => sum + value, 0) / values.length);
 }
 
+/** With a backoff this short, a retry is due before a batch would be synced. */
+function checkEarlyCrashes(): void {
+  const config = { server: "s1", baseMs: 1, capMs: 800 };
+  checkIdsAfterEarlyCrash<ClientMessage>({
+    start: () =>
+      new RestartableHarness<ClientMessage>(() => new exercise.Client(config), { self: "c1", peers: ["s1"] }),
+    listRequests: (round) =>
+      [1, 2].map((i) => {
+        const operation = { type: "Add", counter: vary("seats"), amount: 10 * round + i } as const;
+        return [app, { type: "Call", callId: `call-${round}-${i}`, operation, timeoutMs: 1000 }];
+      }),
+    readId: (message) => (message.type === "Add" ? message.requestId : undefined),
+    createAnomaly: (id) => anomalies.reusedId.of(id),
+  });
+}
+
 describe("Step 6: Never reuse an ID", () => {
   test("calls stay correct when the client crashes", () => {
     checkClient({ hasCrashes: true, ignoresDelays: true }, 60);
@@ -280,6 +298,7 @@ describe("Step 6: Never reuse an ID", () => {
       c1.node.restart(new exercise.Client(c1.config));
       assertFreshId(c1.completeCall(), usedIds);
     }
+    checkEarlyCrashes();
   });
 });
 

@@ -25,6 +25,7 @@ import {
 } from "./directed/edge-cases.ts";
 import { operationMs, ReplicaHarness } from "./directed/replica-harness.ts";
 import {
+  checkEarlyCrashes,
   checkReplicaRun,
   checkRowCrashes,
   checkVersionCrashes,
@@ -329,6 +330,7 @@ describe("Step 8: Operation IDs", () => {
       anomalies.stalledOperation.of("n6"),
       "n6 received hundreds of Gets. Expected ReplicaReads, got none",
     );
+    checkEarlyCrashes(exercise);
   });
 });
 

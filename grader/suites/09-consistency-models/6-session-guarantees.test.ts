@@ -1,10 +1,12 @@
 import { describe, test } from "vitest";
 import {
   assertThat,
+  checkIdsAfterEarlyCrash,
   checkNode,
   checkProperty,
   fuzz,
   maxBatchMs,
+  RestartableHarness,
   runScenario,
   vary,
 } from "#engine/testkit/index.ts";
@@ -113,6 +115,21 @@ describe("Step 3: Request IDs that never repeat", () => {
         gateway.restart(new work.Gateway(config));
       }
     }
+    for (const type of ["Write", "Read"] as const)
+      checkIdsAfterEarlyCrash<GatewayMessage>({
+        start: () =>
+          new RestartableHarness<GatewayMessage>(() => new work.Gateway(config), {
+            self: "g1",
+            peers: config.replicas,
+          }),
+        listRequests: (round) =>
+          [1, 2].map((id) => {
+            const request = { id, key: vary(`k${round}${id}`), token: null };
+            return [app, type === "Write" ? { type, ...request, value: vary("v") } : { type, ...request }];
+          }),
+        readId: (message) => ("opId" in message ? message.opId : undefined),
+        createAnomaly: (id) => anomalies.reusedOpId.of(id),
+      });
   });
 
   test("a gateway keeps the guarantees across crashes", () =>

@@ -1,6 +1,11 @@
 import type { Exercise } from "#protocol/01-first-node";
 import { anomalies } from "../rules.ts";
-import { assertReply, checkRequestCrashes, ServerHarness } from "./server-harness.ts";
+import {
+  assertReply,
+  checkOverlappingRequests,
+  checkRequestCrashes,
+  ServerHarness,
+} from "./server-harness.ts";
 
 /**
  * Returns a server on which c1's request 11 has put five seats on sale. c1 is still waiting for request 1, and the tests of
@@ -50,6 +55,7 @@ export function checkAcknowledgedSale(work: Exercise): void {
       assertReply(sell(s1), reply, anomalies.lostReply.of("c1", 12), `${history} Then a duplicate arrived.`);
     },
   );
+  checkOverlappingRequests(() => createStockedServer(work), ["duplicate", "read", "sale"]);
 }
 
 /** Crashes the server at every point of c1's request 12, which raises the low-water mark if `firstIncomplete` is 12. */

@@ -1,8 +1,10 @@
 import {
   assertThat,
+  type CrashWorkload,
   checkCrashSweep,
   createMany,
   fail,
+  maxBatchMs,
   RestartableHarness,
   vary,
 } from "#engine/testkit/index.ts";
@@ -77,6 +79,57 @@ export function checkRequestCrashes(
     },
     finish: (s1, _node, crash) => check(s1, reply, `s1 ${crash}`),
   });
+}
+
+/**
+ * Has c1 sell all 5 seats while a second request arrives in the same instant, and crashes the server at each point. A reply to
+ * either request shows that the sale has happened, so it must survive.
+ *
+ * @param create Returns a server with 5 seats, on which no request has had the ID 12.
+ */
+export function checkOverlappingRequests(
+  create: () => ServerHarness,
+  kinds: readonly ("read" | "sale" | "duplicate")[],
+): void {
+  const ids = { requestId: 12, firstIncomplete: 1 };
+  const sell = ({ seats }: ServerHarness, count: number): Add => ({
+    type: "Add",
+    ...ids,
+    counter: seats,
+    amount: -count,
+  });
+  const workloads = kinds.map(
+    (kind): CrashWorkload<ServerMessage, ServerHarness> => ({
+      setUp: (s1) => s1.crashAndRestart("all"),
+      run(s1) {
+        s1.node.clearSent();
+        s1.node.receive("c1", sell(s1, 5));
+        if (kind === "read") s1.node.receive("c2", { type: "Read", ...ids, counter: s1.seats });
+        else s1.node.receive(kind === "sale" ? "c2" : "c1", sell(s1, kind === "sale" ? 1 : 5));
+        s1.node.advance(maxBatchMs);
+      },
+      finish(s1, _node, crash) {
+        // A server may take the two requests in either order, so only a reply that rests on c1's sale counts.
+        const proof = s1.node.sent.find(({ to, message }) =>
+          message.type === "Ok" ? message.value === 0 : message.type === "Rejected" && to === "c2",
+        );
+        if (!proof) return;
+        const second = {
+          read: "c2 read the counter",
+          sale: "c2 tried to sell 1",
+          duplicate: "a duplicate arrived",
+        }[kind];
+        assertReply(
+          s1.read(),
+          "Ok 0",
+          anomalies.lostWrite.of(s1.seats),
+          `c1 sold all 5 of ${s1.seats}, and ${second} in the same millisecond. ` +
+            `s1 sent ${proof.to} ${formatMessage(proof.message)}, and ${crash}. Then a client read it.`,
+        );
+      },
+    }),
+  );
+  checkCrashSweep(create, ...workloads);
 }
 
 /** Checks that the messages answer the request and agree with each other, and returns the reply as a string. */

@@ -1,4 +1,5 @@
 import { Choices, checkCrashSweep, checkNode, checkNodeRun, varyNumber } from "#engine/testkit/index.ts";
+import { app } from "#lib/sim";
 import type { Exercise, FailoverMessage, LogSummary, StreamMessage } from "#protocol/03-leader-follower";
 import { FailoverModel, type FailoverModelOptions } from "../model/failover.ts";
 import { FollowerModel } from "../model/follower.ts";
@@ -8,7 +9,14 @@ import { noCrashes } from "../model/shared.ts";
 export function checkLeaderCrashes(work: Exercise, compacts: boolean, syncFollowers: number): void {
   checkCrashSweep<StreamMessage, LeaderModel>(
     (random, node) => new LeaderModel(work, random, node, { faultWeights: {}, compacts, syncFollowers }),
-    { run: (model) => model.revealEntries(), audit: (model) => model.catchUp() },
+    {
+      run: (model) => model.revealEntries(),
+      query(model) {
+        model.requestWholeLog();
+        model.catchUp();
+      },
+      audit: (model) => model.catchUp(),
+    },
   );
 }
 
@@ -105,6 +113,7 @@ export function checkManagerCrashes(work: Exercise, allowLoss: boolean): void {
       new FailoverModel(work, random, node, { faultWeights: noCrashes, allowLoss, hasRival: false }),
     {
       run: (model) => (allowLoss ? model.runLossyFailovers() : model.completeFailover(["n3"])),
+      query: (_, node) => node.deliver(app, { type: "StartFailover" }),
       audit: (model) => model.probe(),
     },
   );

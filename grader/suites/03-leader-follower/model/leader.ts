@@ -193,6 +193,11 @@ export class LeaderModel
     this.catchUp();
   }
 
+  /** Has a follower that has nothing ask for the log, which takes a snapshot if the log has been compacted. */
+  requestWholeLog(): void {
+    this.node.deliver(this.#streams[0]!.follower, { type: "StartReplication", after: 0 });
+  }
+
   /** Reads every key, and lets every follower catch up. */
   catchUp(): void {
     for (const key of this.#keys) this.#read(key);

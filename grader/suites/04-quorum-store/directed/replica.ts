@@ -81,6 +81,12 @@ export class Scripts {
     }
   }
 
+  /** Sends the node a row, and in the same instant an older one, whose ack vouches for a row that is at least as new. */
+  storeSupersededRow(): void {
+    const [loser, winner] = this.#createRivals();
+    for (const row of [winner, loser]) this.#workload.write(row);
+  }
+
   /** Gives two Puts the same responses. In between, the node stores a row with a low counter for another key. */
   overlapPuts(): void {
     const { otherReplicas, isReplica } = this.#setup;

@@ -3,11 +3,13 @@ import {
   Choices,
   checkCrashSweep,
   checkDirectedRuns,
+  checkIdsAfterEarlyCrash,
   checkNodeRun,
   type DirectedRun,
   vary,
   varyNumber,
 } from "#engine/testkit/index.ts";
+import { app } from "#lib/sim";
 import { joinWords, pluralize } from "#lib/text";
 import type { Exercise, Message, ReplicaConfig, Row } from "#protocol/04-quorum-store";
 import { ReplicaModel } from "../model/replica.ts";
@@ -53,6 +55,16 @@ export function checkReplicaCrashes(
 
 export function checkRowCrashes(work: Exercise): void {
   checkReplicaCrashes(work, { role: "replica" }, (scripts) => scripts.storeRivals());
+  checkReplicaCrashes(work, { role: "replica" }, (scripts) => scripts.storeSupersededRow());
+}
+
+export function checkEarlyCrashes(work: Exercise): void {
+  checkIdsAfterEarlyCrash<Message>({
+    start: () => new ReplicaHarness(work.Replica, baseConfig, "n6"),
+    listRequests: (round) => [1, 2].map((id) => [app, { type: "Get", id, key: vary(`k${round}${id}`) }]),
+    readId: (message) => (message.type === "ReplicaRead" ? message.opId : undefined),
+    createAnomaly: (id) => anomalies.reusedOpId.of(id),
+  });
 }
 
 export function checkVersionCrashes(work: Exercise): void {

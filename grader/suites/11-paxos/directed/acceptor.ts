@@ -60,6 +60,7 @@ export function checkRequestPairs(work: Exercise, crashes: Crashes): void {
       description: `a1 gets ${firstName} and ${secondName}`,
       setUp: send(first),
       run: send(second),
+      query: send((low, high) => ({ type: "Prepare", ballot: second(low, high).ballot, fromSlot: 1 })),
       finish: probe,
     })),
   );

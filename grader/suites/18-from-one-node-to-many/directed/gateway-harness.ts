@@ -170,17 +170,44 @@ export function checkSlowDrain(work: Exercise, type: "Get" | "Put", modes: reado
   );
 }
 
+/** Sends a step while a Get is in flight, and lets the stores finish that Get in the same instant. */
+function drainAtOnce(harness: GatewayHarness, command: GatewayMessage): void {
+  const { node, stores } = harness;
+  node.receive(app, { type: "Get", seq: largeCount, key: vary("unused") });
+  const requests = harness.takeRequests();
+  node.receive(config.operator, command);
+  for (const { store, request } of requests) node.receive(config[store], stores[store].handle(request));
+  node.advance(maxBatchMs);
+}
+
 /** Takes a gateway through these modes, and crashes it at every point of the last change. */
 export function checkCrashPoints(work: Exercise, modes: readonly GatewayMode[]): void {
   const mode = modes.at(-1) as GatewayMode;
   const step = modes.length;
-  const workloads = [false, true].map(
-    (crashesAgain): CrashWorkload<GatewayMessage, GatewayHarness> => ({
-      run: (harness) => harness.receiveAndSettle(config.operator, toMessage(mode, step)),
+  const command = toMessage(mode, step);
+  const stale = toMessage(modes.at(-2) ?? mode, Math.max(1, step - 1));
+  const receiveAlone = (harness: GatewayHarness) => void harness.receiveAndSettle(config.operator, command);
+  const cases = [
+    { run: receiveAlone, crashesAgain: false },
+    { run: receiveAlone, crashesAgain: true },
+    // In the others, something else arrives while a gateway with group commit would be waiting to sync the step.
+    ...[command, stale].map((second) => ({
+      run(harness: GatewayHarness) {
+        harness.node.receive(config.operator, command);
+        harness.receiveAndSettle(config.operator, second);
+      },
+      crashesAgain: false,
+    })),
+    { run: (harness: GatewayHarness) => drainAtOnce(harness, command), crashesAgain: false },
+  ];
+  const workloads = cases.map(
+    ({ run, crashesAgain }): CrashWorkload<GatewayMessage, GatewayHarness> => ({
+      run,
       finish(harness, _node, crash) {
+        // The crash may have kept a Get from finishing, so only later ones are counted.
+        harness.node.sent = harness.node.sent.filter(({ to }) => to !== app);
         harness.completeStep(step, mode);
         if (crashesAgain) {
-          const stale = toMessage(modes.at(-2) ?? mode, Math.max(1, step - 1));
           harness.receiveAndSettle(config.operator, stale);
           harness.crashAndRestart();
           harness.receiveAndSettle(config.operator, stale);

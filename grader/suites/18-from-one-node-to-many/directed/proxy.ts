@@ -1,7 +1,8 @@
 /* The proxy is supplied, but a learner edits its methods, and may replace its RPC client. */
-import { assertThat, fail, largeCount, vary } from "#engine/testkit/index.ts";
+import { assertThat, checkIdsAfterEarlyCrash, fail, largeCount, vary } from "#engine/testkit/index.ts";
 import { jsonEquals } from "#lib/check";
-import type { Exercise } from "#protocol/18-from-one-node-to-many";
+import { app } from "#lib/sim";
+import type { Exercise, GatewayMessage } from "#protocol/18-from-one-node-to-many";
 import { anomalies } from "../rules.ts";
 import { GatewayHarness, type SentRequest } from "./gateway-harness.ts";
 
@@ -45,6 +46,17 @@ export function checkUniqueIds(work: Exercise): void {
       harness.restart();
     }
   }
+  for (const type of ["Put", "Get"] as const)
+    checkIdsAfterEarlyCrash<GatewayMessage>({
+      start: () => new GatewayHarness(work),
+      listRequests: (round) =>
+        [1, 2].map((seq) => {
+          const key = vary(`k${round}${seq}`);
+          return [app, type === "Put" ? { type, seq, key, value: vary("v") } : { type, seq, key }];
+        }),
+      readId: (message) => ("id" in message ? message.id : undefined),
+      createAnomaly: (id) => anomalies.idCollision.of(id, "g1"),
+    });
 }
 
 /** Has more Puts in flight at once than any generated run. */
