@@ -32,6 +32,8 @@ export class FailoverContract {
   #seenEpoch = 0;
   /** The highest epoch that the manager may have stored just before a crash, without using it. */
   #storedEpoch = 0;
+  /** The steps that have ended, and whose messages may still be waiting in a batch. Each has the epoch that was current. */
+  #ended: { readonly phase: ObservedPhase; readonly attempt: EpochAttempt; readonly atMs: number }[] = [];
 
   constructor(config: FailoverConfig, node: NodeDriver<FailoverMessage>) {
     this.#config = config;
@@ -54,6 +56,7 @@ export class FailoverContract {
     if (this.#step.phase === "fence" && phase !== "promote" && this.#attempt.maySkipQuorum(this.#node.nowMs))
       this.#warnings.allow();
     this.#step.isOver = true;
+    this.#ended.push({ phase: this.#step.phase, attempt: this.#attempt, atMs: this.#node.nowMs });
     this.#step = new PhaseStep(phase, this.#node);
     this.#step.staleCount = this.#listRecent("StaleEpoch").filter(
       (epoch) => epoch > this.#attempt.epoch,
@@ -66,6 +69,7 @@ export class FailoverContract {
     this.#inputs = [];
     this.#warnings.onCrash();
     this.#enter("restart");
+    this.#ended = [];
   }
 
   onStart(): void {
@@ -113,7 +117,7 @@ export class FailoverContract {
     if (phase !== "idle" && phase !== "follow" && phase !== "restart" && !step.yielded) return;
     this.#node.expectWithin(
       phase === "restart" ? this.#config.retryMs : 0,
-      () => step.isOver || step.staleCount > staleCount,
+      () => step.isOver || step.mayHaveStartedOver || step.staleCount > staleCount,
       anomalies.ignoredRequest,
       () => "m got StartFailover with no failover under way. Expected RequestEpoch, got none",
     );
@@ -155,6 +159,38 @@ export class FailoverContract {
   }
 
   onSend(to: NodeId, message: FailoverMessage): void {
+    this.#ended = this.#ended.filter(({ atMs }) => this.#node.nowMs - atMs <= maxBatchMs);
+    if (!this.#acceptOvertaken(to, message)) this.#checkSend(to, message);
+    if (!this.#node.mayBeHoldingMessages) this.#ended = [];
+  }
+
+  /** Returns whether a message belongs to a step that has just ended, and so says nothing about the current one. */
+  #acceptOvertaken(to: NodeId, message: FailoverMessage): boolean {
+    const step = this.#step;
+    const { servers, coordinationService } = this.#config;
+    if (message.type === "RequestEpoch") {
+      if (to !== coordinationService || step.phase === "requestEpoch") return false;
+      if (!this.#ended.some(({ phase }) => phase === "requestEpoch")) return false;
+      if (!this.#mayStartOver()) return true;
+      step.mayHaveStartedOver = true;
+      this.#resumable.add("requestEpoch");
+      return true;
+    }
+    const attempt = this.#ended.find(
+      (ended) => "epoch" in message && ended.attempt.epoch === message.epoch,
+    )?.attempt;
+    if (!attempt || attempt === this.#attempt || attempt.epoch === 0) return false;
+    const isToServer = servers.includes(to);
+    if (message.type === "Fence") return isToServer;
+    if (message.type === "Promote") return to === attempt.leader;
+    if (!("leader" in message) || message.leader !== attempt.leader || !attempt.isPromoted) return false;
+    if (message.type === "Follow") return isToServer;
+    if (message.type !== "FailoverDone" || to !== app) return false;
+    this.#recordReport(attempt, message);
+    return true;
+  }
+
+  #checkSend(to: NodeId, message: FailoverMessage): void {
     const { servers, coordinationService } = this.#config;
     const { yielded, hasYielded } = this.#step;
     if (hasYielded && this.#listRecent("StartFailover").length === 0) {
@@ -193,7 +229,8 @@ export class FailoverContract {
 
   /** Returns whether something justifies a new stay in the `requestEpoch` phase. */
   #mayStartOver(): boolean {
-    const { phase, startMs, staleCount } = this.#step;
+    const { phase, startMs, staleCount, mayHaveStartedOver } = this.#step;
+    if (mayHaveStartedOver) return true;
     if (phase === "restart" && this.#resumable.has("requestEpoch")) return true;
     if (phase === "promote" && this.#node.nowMs >= startMs + this.#config.phaseTimeoutMs - maxBatchMs)
       return true;
@@ -285,7 +322,8 @@ export class FailoverContract {
       );
     }
     if (phase !== "promote" && phase !== "restart") return;
-    this.#enter("follow");
+    const { mayHaveStartedOver } = this.#step;
+    this.#enter("follow").mayHaveStartedOver = mayHaveStartedOver;
     for (const id of this.#config.servers) this.#expectRequest(id, 0);
   }
 
@@ -307,11 +345,18 @@ export class FailoverContract {
   }
 
   #checkReport(report: FailoverDone): void {
-    const attempt: EpochAttempt = this.#attempt;
-    const { incarnation } = this.#node;
     this.#checkAnnouncement(report);
+    if (!this.#recordReport(this.#attempt, report)) return;
+    const mayHaveStarted = this.#step.phase === "requestEpoch" || this.#step.mayHaveStartedOver;
+    const isRequested = this.#listRecent("StartFailover").length > 0 || mayHaveStarted;
+    this.#resumable = new Set(isRequested ? ["follow", "requestEpoch"] : ["follow"]);
+  }
+
+  /** Returns whether this is the incarnation's first report of that epoch. */
+  #recordReport(attempt: EpochAttempt, report: FailoverDone): boolean {
+    const { incarnation } = this.#node;
     if (attempt.reportedBy === incarnation) {
-      if (!this.#node.gradesMinorRules) return;
+      if (!this.#node.gradesMinorRules) return false;
       fail(
         anomalies.duplicateReport,
         `m sent FailoverDone for epoch ${report.epoch} twice. Expected exactly one`,
@@ -319,7 +364,6 @@ export class FailoverContract {
     }
     this.#warnings.checkReport(report, attempt.reportedBy !== undefined);
     attempt.reportedBy = incarnation;
-    const isRequested = this.#listRecent("StartFailover").length > 0 || this.#step.phase === "requestEpoch";
-    this.#resumable = new Set(isRequested ? ["follow", "requestEpoch"] : ["follow"]);
+    return true;
   }
 }

@@ -14,6 +14,8 @@ export class PhaseStep {
   isOver = false;
   /** The number of StaleEpoch replies that may have made the manager idle, which no message reveals. */
   staleCount = 0;
+  /** Whether a RequestEpoch has left that may be either an overtaken one or the start of another failover. */
+  mayHaveStartedOver = false;
   /** The first StaleEpoch that certainly did. */
   yielded: { readonly epoch: number; readonly atMs: number } | undefined;
   /** The time at which each server's Following arrived. */
@@ -39,7 +41,12 @@ export class PhaseStep {
     describe: () => string,
     isMet: () => boolean = () => false,
   ): void {
-    this.#node.expectWithin(withinMs, () => this.isOver || this.staleCount > 0 || isMet(), anomaly, describe);
+    this.#node.expectWithin(
+      withinMs,
+      () => this.isOver || this.mayHaveStartedOver || this.staleCount > 0 || isMet(),
+      anomaly,
+      describe,
+    );
   }
 
   recordRequest(to: NodeId): void {

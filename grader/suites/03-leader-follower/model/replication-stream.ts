@@ -33,6 +33,8 @@ export class ReplicationStream {
   #requested: Lsn[] = [];
   /** The unused positions from a Status or from the end of a message. */
   #cursors = new Set<Lsn>();
+  /** The starts of the messages that may have overtaken their predecessors, which must then end there. */
+  #unexplained: Lsn[] = [];
 
   constructor(follower: NodeId, node: NodeDriver<StreamMessage>) {
     this.follower = follower;
@@ -90,6 +92,7 @@ export class ReplicationStream {
     this.#open = [];
     this.#requested = [];
     this.#cursors = new Set([this.ackedLsn]);
+    this.#unexplained = [];
   }
 
   checkEntries({ after, entries }: Entries): void {
@@ -101,16 +104,26 @@ export class ReplicationStream {
         `n1 sent ${this.follower} an empty Entries after LSN ${after}. Expected one only in reply to a StartReplication with that LSN`,
       );
     }
-    if (!this.#usePosition(after) && gradesMinorRules) {
-      fail(
-        anomalies.needlessShipping.of(this.follower),
-        `${this.follower} has acknowledged LSN ${this.ackedLsn}, ` +
-          `and was already sent the log up to LSN ${this.#shippedLsn}. Expected n1 to continue from there ` +
-          `or answer a new request, but it shipped the entries after LSN ${after}`,
-      );
-    }
+    if (!this.#usePosition(after) && gradesMinorRules) this.#expectPredecessor(after);
     this.#open = this.#open.filter((open) => open.after !== after || (isEmpty && open.needsEntries));
     this.#recordShipment(after + entries.length);
+  }
+
+  /** Rejects a message that starts at no allowed position, unless the one before it is still waiting in a batch. */
+  #expectPredecessor(after: Lsn): void {
+    const anomaly = anomalies.needlessShipping.of(this.follower);
+    const text =
+      `${this.follower} has acknowledged LSN ${this.ackedLsn}, ` +
+      `and was already sent the log up to LSN ${this.#shippedLsn}. Expected n1 to continue from there ` +
+      `or answer a new request, but it shipped the entries after LSN ${after}`;
+    if (!this.#node.mayBeHoldingMessages) fail(anomaly, text);
+    this.#unexplained.push(after);
+    this.#node.expectWithin(
+      0,
+      () => !this.#unexplained.includes(after),
+      anomaly,
+      () => text,
+    );
   }
 
   /** @param retainedAfter The LSN after which the leader must still have every entry. */
@@ -140,7 +153,9 @@ export class ReplicationStream {
   }
 
   #recordShipment(end: Lsn): void {
-    this.#cursors.add(end);
+    const index = this.#unexplained.indexOf(end);
+    if (index < 0) this.#cursors.add(end);
+    else this.#unexplained.splice(index, 1);
     this.#shippedLsn = Math.max(this.#shippedLsn, end);
   }
 }

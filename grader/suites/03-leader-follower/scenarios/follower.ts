@@ -3,6 +3,7 @@ import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
 import type { Entry, Exercise, Lsn, ReadReply, StreamMessage } from "#protocol/03-leader-follower";
 import { anomalies } from "../rules.ts";
+import { AckedLsns } from "./acked-lsns.ts";
 import { buildTable, type LoggedWrite, ReferenceLeader } from "./reference-nodes.ts";
 
 const followers = ["n2", "n3"];
@@ -84,7 +85,7 @@ function createClient(
 class FollowerChecker implements Invariant {
   readonly anomaly = anomalies.divergedReplica;
   readonly #history: StreamHistory;
-  readonly #flushedLsns = new Map<NodeId, Lsn>();
+  readonly #acked = new Map(followers.map((id) => [id, new AckedLsns()]));
   #end = 0;
 
   constructor(history: StreamHistory) {
@@ -92,29 +93,31 @@ class FollowerChecker implements Invariant {
   }
 
   checkCaughtUp(): true | string {
-    const lagging = followers.find((id) => (this.#flushedLsns.get(id) ?? 0) < this.#end);
+    const lagging = [...this.#acked].find(([, { highest }]) => highest < this.#end);
     if (lagging === undefined) return true;
-    return `${lagging} has acknowledged LSN ${this.#flushedLsns.get(lagging) ?? 0}, but the leader is at LSN ${this.#end}.`;
+    return `${lagging[0]} has acknowledged LSN ${lagging[1].highest}, but the leader is at LSN ${this.#end}.`;
   }
 
   onEvent(event: SimEvent, sim: Simulation): Violation | undefined {
     const log = sim.disk("n1").entries as unknown as readonly LoggedWrite[];
     this.#end = log.length;
-    if (event.inApp || !followers.includes(event.node)) return undefined;
+    const acked = this.#acked.get(event.node);
+    if (event.inApp || !acked) return undefined;
+    acked.onEvent(event);
     for (const effect of event.effects) {
       if (effect.effect !== "send") continue;
       const message = effect.message as StreamMessage;
       const violation =
         message.type === "ReadReply"
           ? this.#checkRead(event.node, message, log)
-          : this.#checkAck(event.node, message);
+          : this.#checkAck(event, acked, message);
       if (violation) return violation;
     }
     return undefined;
   }
 
-  #checkAck(node: NodeId, message: StreamMessage): Violation | undefined {
-    const before = this.#flushedLsns.get(node) ?? 0;
+  #checkAck({ node, ms }: SimEvent, acked: AckedLsns, message: StreamMessage): Violation | undefined {
+    const before = acked.binding;
     if (message.type === "StartReplication" && message.after < before) {
       const text = `${node} acknowledged LSN ${before}, but now starts replication after LSN ${message.after}.`;
       return { text, anomaly: anomalies.lostEntries.citing({ sender: node, flushed: before }).of(node) };
@@ -126,7 +129,7 @@ class FollowerChecker implements Invariant {
         anomaly: anomalies.skippedEntries.of(node),
         text: `${node} acknowledged LSN ${lsn}, but the leader is only at LSN ${this.#end}.`,
       };
-    this.#flushedLsns.set(node, Math.max(before, lsn));
+    acked.onSend(lsn, ms);
     return undefined;
   }
 

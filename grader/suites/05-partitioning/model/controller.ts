@@ -4,6 +4,7 @@ import {
   drawNodeIds,
   fail,
   ModelBase,
+  maxBatchMs,
   type NodeModel,
 } from "#engine/testkit/index.ts";
 import { app, canonical, type NodeId } from "#lib/sim";
@@ -52,6 +53,20 @@ interface ControllerOptions {
 
 const replyTo = { BeginMove: "Copied", Activate: "ActivateOk", Drop: "DropOk" } as const;
 
+/** Returns whether a message is one of a migration's requests, or its first Moved. */
+function isPartOf(migration: StartedMigration, to: NodeId, message: ControllerMessage): boolean {
+  if (!("shard" in message) || message.shard !== migration.shard) return false;
+  if ("to" in message && message.to !== migration.to) return false;
+  if (message.type === "Moved") return to === app && !migration.recent.has("Moved");
+  const recipient = message.type === "Activate" ? migration.to : migration.from;
+  return (
+    message.type in replyTo &&
+    "version" in message &&
+    message.version === migration.version &&
+    to === recipient
+  );
+}
+
 /** The contract of the migration controller. After a crash, it may repeat any step whose reply it has forgotten. */
 export class ControllerModel
   extends ModelBase<Exercise, ControllerMessage, ControllerOptions>
@@ -75,9 +90,11 @@ export class ControllerModel
   readonly #maps = [drawMap(this.random, this.#serverIds)];
   readonly #replies: { readonly from: NodeId; readonly message: ControllerMessage }[] = [];
   #migration: StartedMigration | undefined;
+  /** The earlier migrations whose last messages may still be waiting in a batch, each with the start of the next. */
+  #ended: { readonly migration: StartedMigration; readonly atMs: number }[] = [];
   #moves: ReceivedMove[] = [];
   /** For each unanswered GetMap, the newest version that had been revealed when it arrived. */
-  #lookups: { readonly minVersion: number }[] = [];
+  #lookups: { minVersion: number }[] = [];
   /** Since when the controller has certainly had no migration, if it has none. */
   #idleSinceMs: number | undefined = 0;
   #mayCrash = this.options.hasCrashes;
@@ -133,6 +150,7 @@ export class ControllerModel
 
   onCrash(): void {
     this.#lookups = [];
+    this.#ended = [];
     this.#migration?.recent.clear();
     if (this.#migration) this.#idleSinceMs = undefined;
   }
@@ -212,6 +230,14 @@ export class ControllerModel
   }
 
   onSend(to: NodeId, message: ControllerMessage): void {
+    this.#ended = this.#ended.filter(({ atMs }) => this.node.nowMs <= atMs + maxBatchMs);
+    const earlier = this.#ended.find(({ migration }) => isPartOf(migration, to, message));
+    if (earlier) earlier.migration.recent.add(message.type);
+    else this.#checkSend(to, message);
+    if (!this.node.mayBeHoldingMessages) this.#ended = [];
+  }
+
+  #checkSend(to: NodeId, message: ControllerMessage): void {
     if (message.type === "MapReply") return this.#checkMap(message.map);
     if (message.type === "Moved" && to === app) return this.#checkMoved(message);
     if (message.type === "BeginMove" && message.version !== this.#migration?.version) this.#begin(message);
@@ -278,6 +304,7 @@ export class ControllerModel
     this.#moves = this.#listRecentMoves().filter(({ move }) => this.#map.owners[move.shard] === move.to);
     this.#moves = this.#moves.map((received) => ({ ...received, wasBusy: false }));
     this.#idleSinceMs = undefined;
+    if (this.#migration) this.#ended.push({ migration: this.#migration, atMs: this.node.nowMs });
     this.#migration = { shard, to, version, from, replies: new Set(), recent: new Set() };
   }
 
@@ -297,6 +324,9 @@ export class ControllerModel
   #checkMap(map: ShardMap): void {
     const minVersion = this.#lookups.shift()?.minVersion ?? 0;
     const version = map?.version;
+    // The reply may answer a later GetMap, and have overtaken this one's, which is then still to come.
+    const later = this.#lookups.findLast((lookup) => lookup.minVersion <= version);
+    if (later) later.minVersion = minVersion;
     if (this.#migration && version === this.#migration.version)
       this.#cutOver(this.#migration, "published the new map");
     if (version < minVersion)

@@ -10,6 +10,7 @@ import {
   shardOf,
 } from "#protocol/05-partitioning";
 import { anomalies } from "../rules.ts";
+import { ReturnedVersions } from "./returned-versions.ts";
 
 export type MoveMessage = ControllerMessage | ServerMessage;
 export type KeyOperation = Operation<Command, string | null>;
@@ -51,11 +52,13 @@ export function formatCommand({ op, key, value }: Command): string {
 /** Checks that a version always identifies the same map, and that the directory's versions never regress. */
 export function monotonicMapVersions(directory: NodeId): Invariant {
   const seen = new Map<number, ShardMap>();
-  let newest = 0;
+  const returned = new ReturnedVersions();
   return {
     anomaly: anomalies.wrongMap,
     onEvent(event) {
       if (event.node !== directory || event.inApp) return undefined;
+      returned.onEvent(event);
+      const newest = returned.binding;
       for (const { message } of listSent(event)) {
         if (message.type !== "MapReply") continue;
         const { map } = message;
@@ -79,7 +82,7 @@ export function monotonicMapVersions(directory: NodeId): Invariant {
           };
         }
         seen.set(map.version, map);
-        newest = map.version;
+        returned.onSend(map.version, event.ms);
       }
       return undefined;
     },

@@ -1,7 +1,15 @@
-import { fail, maxBatchMs } from "#engine/testkit/index.ts";
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import { isNewer, type Read, type Reply, type Version, type Versioned, type Write } from "#protocol/07-cap";
+import {
+  type CpMessage,
+  isNewer,
+  type Read,
+  type Reply,
+  type Version,
+  type Versioned,
+  type Write,
+} from "#protocol/07-cap";
 import { anomalies } from "../rules.ts";
 
 /** A request from n1's application. */
@@ -18,6 +26,8 @@ export interface Operation {
   hasNewOpId?: boolean;
   /** The opId of an ended request, if n1 has sent one since this request arrived. */
   endedOpId?: string;
+  /** The time until which its messages may still leave, because its Reply has overtaken them in a batch. */
+  heldUntilMs?: number;
   state: "pending" | "failed" | "finished" | "lost in a crash";
 }
 
@@ -61,17 +71,25 @@ export class AbdRules {
     return this.operations.filter(({ state }) => state === "pending");
   }
 
-  /** Records a query's opId, and returns whether its request has ended. */
-  onQuery(opId: string): boolean {
+  /** Lists the operations for which n1 may still send a message. */
+  listActive(nowMs: number): Operation[] {
+    return this.operations.filter(
+      ({ state, heldUntilMs = -1 }) => state === "pending" || nowMs <= heldUntilMs,
+    );
+  }
+
+  /** Records a query's opId, and returns whether it comes too late for its request. */
+  onQuery(opId: string, nowMs: number): boolean {
     const { pending } = this;
+    const active = this.listActive(nowMs);
     if (!this.#opIds.has(opId)) {
-      this.#opIds.set(opId, pending);
+      this.#opIds.set(opId, active);
       for (const operation of pending) operation.hasNewOpId = true;
     }
     const owners = this.#opIds.get(opId) ?? [];
     if (owners.some(({ state }) => state === "pending")) return false;
     for (const operation of pending) operation.endedOpId = opId;
-    return true;
+    return !owners.some((owner) => active.includes(owner));
   }
 
   /** An ended request's opId is only a late retransmission, unless it is all that a new request was sent with. */
@@ -161,12 +179,8 @@ export class AbdRules {
       : this.#nodeCount;
   }
 
-  checkReply(
-    { id, outcome, value }: Reply,
-    nowMs: number,
-    deadlineMs: number,
-    gradesMinorRules: boolean,
-  ): void {
+  checkReply({ id, outcome, value }: Reply, node: NodeDriver<CpMessage>, deadlineMs: number): void {
+    const { nowMs, gradesMinorRules, mayBeHoldingMessages } = node;
     const operation = this.pending.find(({ request }) => request.id === id);
     if (!operation)
       fail(
@@ -180,6 +194,7 @@ export class AbdRules {
         `${summary}. Only a successful read returns a value. Expected null, got ${formatValue(value)}`,
       );
     operation.state = outcome === "fail" ? "failed" : "finished";
+    if (mayBeHoldingMessages) operation.heldUntilMs = nowMs + maxBatchMs;
     if (outcome === "ok") return this.#checkSuccess(operation, value);
     const ageMs = nowMs - operation.startMs;
     if (outcome === "fail" && operation.version)
@@ -192,11 +207,14 @@ export class AbdRules {
         anomalies.prematureTimeout.of("n1", id),
         `${summary} after ${ageMs} ms. Expected it to keep trying for ${deadlineMs} ms`,
       );
-    if (gradesMinorRules && outcome !== "fail" && !operation.version)
-      fail(
-        anomalies.needlessUnknown.of("n1", id),
-        `${summary}, although it can't have written anything. Expected "fail"`,
-      );
+    if (!gradesMinorRules || outcome === "fail") return;
+    // The Reply may have overtaken the first ReplicaWrite.
+    node.expectWithin(
+      0,
+      () => operation.version !== undefined,
+      anomalies.needlessUnknown.of("n1", id),
+      () => `${summary}, although it can't have written anything. Expected "fail"`,
+    );
   }
 
   /** Checks that an operation may complete with `value`. */

@@ -37,7 +37,7 @@ export class CpRegisterModel
   readonly #rules: AbdRules;
   readonly #peers: AbdPeers;
   /** The requests to n1's replica that are unanswered, with what it stored when they arrived. */
-  #unanswered: { readonly key: string; readonly stored: Version | undefined }[] = [];
+  #unanswered: { readonly key: string; stored: Version | undefined }[] = [];
   #lastId = 0;
   #queryCount = 0;
 
@@ -281,18 +281,14 @@ export class CpRegisterModel
   }
 
   onSend(to: NodeId, message: CpMessage): void {
-    if (message.type === "Reply")
-      return this.#rules.checkReply(
-        message,
-        this.node.nowMs,
-        this.#config.deadlineMs,
-        this.node.gradesMinorRules,
-      );
+    if (message.type === "Reply") return this.#rules.checkReply(message, this.node, this.#config.deadlineMs);
     if (message.type === "ReplicaRead") this.#queryCount++;
     if (message.type === "ReplicaWrite") this.#rules.checkVersioned(message);
     if (message.type === "ReplicaRead" || message.type === "ReplicaWrite") {
       const isLate =
-        message.type === "ReplicaRead" ? this.#rules.onQuery(message.opId) : this.#rules.pending.length === 0;
+        message.type === "ReplicaRead"
+          ? this.#rules.onQuery(message.opId, this.node.nowMs)
+          : this.#rules.listActive(this.node.nowMs).length === 0;
       if (isLate && this.node.gradesMinorRules)
         fail(
           anomalies.lateMessage.of("n1", to),
@@ -311,6 +307,11 @@ export class CpRegisterModel
       );
     const [{ stored } = { stored: undefined }] = this.#unanswered.splice(index, 1);
     if (message.type === "ReplicaWriteAck") return this.#rules.onOwnClaim(message.version);
+    // The reply may answer a duplicate, and have overtaken the first one, which is then still to come.
+    const duplicate = this.#unanswered.findLast(
+      (other) => other.key === key && !(other.stored && isNewer(other.stored, message.stored?.version)),
+    );
+    if (duplicate) duplicate.stored = stored;
     if (stored && isNewer(stored, message.stored?.version))
       fail(
         anomalies.forgottenVersion.of("n1", formatVersion(stored)),
@@ -327,6 +328,7 @@ export class CpRegisterModel
 
   onCrash(): void {
     for (const operation of this.#rules.pending) operation.state = "lost in a crash";
+    for (const operation of this.#rules.operations) delete operation.heldUntilMs;
     this.#unanswered = [];
     this.#lastId = 0;
   }

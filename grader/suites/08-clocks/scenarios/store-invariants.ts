@@ -79,15 +79,26 @@ class RequestTracker implements Invariant {
     this.reads = [];
     if (event.inApp) return;
     if (event.kind === "message") this.#onRequest(event);
+    if (event.kind === "crash")
+      for (const id of this.#gets.keys()) if (id.startsWith(`${event.node} `)) this.#gets.delete(id);
     for (const effect of event.effects) {
       if (effect.effect !== "send") continue;
       const reply = effect.message as StoreMessage;
       if (reply.type !== "PutReply" && reply.type !== "GetReply") continue;
       const id = `${event.node} ${effect.to} ${reply.requestId}`;
       if (reply.type === "PutReply") this.#puts.get(id)?.acknowledgedBy.add(event.node);
-      const read = this.#gets.get(id)?.shift();
-      if (read && reply.type === "GetReply") this.reads.push({ ...read, reply });
+      const read = reply.type === "GetReply" && this.#takeRead(id, reply);
+      if (read) this.reads.push({ ...read, reply: reply as GetReply });
     }
+  }
+
+  /** The replies to a Get and its duplicates may leave in any order, so each counts for the latest that it satisfies. */
+  #takeRead(id: string, { values }: GetReply): PendingRead | undefined {
+    const reads = this.#gets.get(id) ?? [];
+    const index = reads.findLastIndex(
+      ({ acknowledged }) => this.#writes.findLost(acknowledged, values) === undefined,
+    );
+    return reads.splice(Math.max(0, index), 1)[0];
   }
 
   #onRequest({ node, from, message }: SimEvent): void {

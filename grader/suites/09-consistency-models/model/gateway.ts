@@ -8,6 +8,7 @@ import {
   drawNodeIds,
   fail,
   ModelBase,
+  maxBatchMs,
   type NodeDriver,
   type NodeModel,
 } from "#engine/testkit/index.ts";
@@ -54,6 +55,8 @@ export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements
   readonly #keys: readonly string[];
   readonly #sessions: readonly Session[];
   readonly #pending = new Set<PendingRequest>();
+  /** The requests whose Reply may have overtaken a Get or Put that is still waiting in a batch. */
+  #ended: { readonly open: PendingRequest; readonly atMs: number }[] = [];
   readonly #byOpId = new Map<string, PendingRequest>();
   readonly #lastSeqs = new Map<NodeId, number>();
   /** The writes that replicas have named so far. */
@@ -149,6 +152,12 @@ export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements
   }
 
   onSend(to: NodeId, message: GatewayMessage): void {
+    this.#ended = this.#ended.filter(({ atMs }) => this.node.nowMs <= atMs + maxBatchMs);
+    this.#checkSend(to, message);
+    if (!this.node.mayBeHoldingMessages) this.#ended = [];
+  }
+
+  #checkSend(to: NodeId, message: GatewayMessage): void {
     if (message.type === "Reply") return this.#onReply(message);
     assertThat(
       message.type === "Get" || message.type === "Put",
@@ -157,7 +166,8 @@ export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements
     );
     const open = this.#identify(message);
     const isPending = open !== undefined && this.#pending.has(open);
-    if (!isPending && this.node.gradesMinorRules)
+    const isOvertaken = this.#ended.some((ended) => summarize(ended.open.request) === summarize(message));
+    if (!isPending && !isOvertaken && this.node.gradesMinorRules)
       fail(
         anomalies.needlessRequest.of(message.key),
         `g1 sent a ${message.type} of ${formatValue(message.key)}, which matches no request in flight. ` +
@@ -188,7 +198,8 @@ export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements
     const owner = this.#byOpId.get(opId);
     const isRetry =
       owner?.incarnation === this.node.incarnation && summarize(owner.request) === summarize(message);
-    if (isRetry && (owner === open || open?.sendCount !== 0)) return owner;
+    const hasJustEnded = this.#ended.some((ended) => ended.open === owner);
+    if (isRetry && (owner === open || hasJustEnded || open?.sendCount !== 0)) return owner;
     if (owner && open)
       fail(
         anomalies.reusedOpId.of(opId),
@@ -269,6 +280,7 @@ export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements
       `g1 sent a Reply for request ${id}, which isn't in flight. Expected exactly one per request`,
     );
     this.#pending.delete(open);
+    this.#ended.push({ open, atMs: this.node.nowMs });
     const { request, session, result } = open;
     session.token = token;
     if (outcome === "ok") {
@@ -311,6 +323,7 @@ export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements
 
   onCrash(): void {
     this.#pending.clear();
+    this.#ended = [];
   }
 
   finish(): void {

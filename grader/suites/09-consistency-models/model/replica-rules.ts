@@ -26,6 +26,8 @@ export class ReplicaRules {
   #deliverable: VersionVector = {};
   /** What this incarnation had to deliver on arrival, oldest first. */
   #required: { readonly vector: VersionVector; readonly atMs: number }[] = [];
+  /** Each time at which this incarnation recently exposed something, with what it had exposed until then. */
+  #exposures: { readonly before: VersionVector; readonly atMs: number }[] = [];
 
   constructor(self: NodeId, getNowMs: () => number) {
     this.#self = self;
@@ -42,6 +44,7 @@ export class ReplicaRules {
 
   onCrash(): void {
     this.#required = [];
+    this.#exposures = [];
     this.isOwnCountInDoubt = this.ownCount > (this.exposed[this.#self] ?? 0);
   }
 
@@ -112,12 +115,17 @@ export class ReplicaRules {
   }
 
   expose(vector: VersionVector): void {
+    const atMs = this.#getNowMs();
+    if (this.#exposures.at(-1)?.atMs !== atMs) this.#exposures.push({ before: this.exposed, atMs });
     this.exposed = join(this.exposed, vector);
   }
 
   checkGossip({ delivered, posts }: Gossip): void {
     const self = this.#self;
-    const lost = findUncovered(delivered, this.exposed);
+    // The Gossip may have waited in a batch while later messages left.
+    const batchStartMs = this.#getNowMs() - maxBatchMs;
+    this.#exposures = this.#exposures.filter(({ atMs }) => atMs >= batchStartMs);
+    const lost = findUncovered(delivered, this.#exposures[0]?.before ?? this.exposed);
     if (lost)
       fail(
         anomalies.lostPost.of(self, lost.node),
@@ -137,7 +145,8 @@ export class ReplicaRules {
           `but it can't have delivered post ${formatId(premature)}, so a peer would stop sending it`,
       );
     for (const post of posts.toSorted((a, b) => a.id.seq - b.id.seq)) this.#checkPost(post);
-    const overdue = findUncovered(delivered, this.delivered);
+    const required = this.#required.findLast(({ atMs }) => atMs < batchStartMs);
+    const overdue = findUncovered(delivered, required?.vector ?? {});
     if (overdue)
       fail(
         anomalies.delayedDelivery.of(self, overdue.node),

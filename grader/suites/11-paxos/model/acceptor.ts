@@ -23,7 +23,7 @@ interface OpenRequest {
   readonly request: Prepare | Accept;
   /** What earlier replies had committed the acceptor to when the request arrived. */
   readonly promised: Ballot | undefined;
-  readonly accepted: AcceptedSlots;
+  accepted: AcceptedSlots;
   /** Whether its ballot has since got a Nack, which doesn't say which request it answers. */
   isRefused?: boolean;
   /** The `fromSlot` of each Prepare in its ballot that was open at the same time. A promise may answer any of them. */
@@ -141,6 +141,9 @@ export class AcceptorModel
       for (const other of candidates) other.isRefused = true;
       return this.#checkNack(open, reply);
     }
+    // The reply may answer a duplicate, and have overtaken the first one, which is then still to come.
+    if (request.type === "Prepare" && this.node.mayBeHoldingMessages)
+      for (const other of candidates) other.accepted = open.accepted;
     const promised = this.#findContradictedPromise(request) ?? open.promised;
     assertThat(
       !promised || !isHigher(promised, request.ballot),

@@ -36,6 +36,8 @@ export class BallotRules {
   readonly #node: NodeDriver<LeaderMessage>;
   readonly #records = new Map<string, BallotRecord>();
   #latest: BallotRecord | undefined;
+  /** The recent ballots, which may have overtaken a lower one in a batch, each with the highest ballot before it. */
+  #overtaking: { readonly previous: Ballot | undefined; readonly record: BallotRecord }[] = [];
 
   constructor(self: NodeId, config: ProposerConfig, node: NodeDriver<LeaderMessage>) {
     this.#self = self;
@@ -90,6 +92,11 @@ export class BallotRules {
     return isQuorum ? (proposal ? "slot chosen" : "phase 1 done") : "progress";
   }
 
+  /** Returns whether the node has sent a Prepare for a ballot. */
+  hasPrepared(ballot: Ballot): boolean {
+    return this.#records.has(formatBallot(ballot));
+  }
+
   /** Checks a Prepare's ballot, and returns its record. */
   onPrepare(ballot: Ballot): BallotRecord {
     const self = this.#self;
@@ -107,10 +114,15 @@ export class BallotRules {
         anomalies.reusedBallot.of(self, name),
         `${self} prepared ballot ${name}. Expected its own ID in the ballot, which keeps ballots unique`,
       );
-    if (latest && !isHigher(ballot, latest.ballot))
+    const { incarnation, nowMs } = this.#node;
+    this.#overtaking = this.#overtaking.filter(
+      ({ record }) => record.incarnation === incarnation && !this.isSettled(record.startMs),
+    );
+    const floor = this.#overtaking[0] ? this.#overtaking[0].previous : latest?.ballot;
+    if (floor && !isHigher(ballot, floor))
       fail(
         anomalies.lowBallot.of(self, name),
-        `${self} prepared ballot ${name} after using ${formatBallot(latest.ballot)}. Expected a higher ballot, even after a crash`,
+        `${self} prepared ballot ${name} after using ${formatBallot(floor)}. Expected a higher ballot, even after a crash`,
       );
     const nack = this.latest?.nack;
     if (nack && this.isSettled(nack.atMs) && !isHigher(ballot, nack.promised))
@@ -119,10 +131,18 @@ export class BallotRules {
         `${self} prepared ballot ${name}, after a Nack that reported ${formatBallot(nack.promised)}. ` +
           "Expected it to jump past the competing ballot",
       );
-    const { incarnation, nowMs } = this.#node;
-    this.#latest = { ballot, incarnation, startMs: nowMs, repliers: new Set(), proposals: new Map() };
-    this.#records.set(name, this.#latest);
-    return this.#latest;
+    const record: BallotRecord = {
+      ballot,
+      incarnation,
+      startMs: nowMs,
+      repliers: new Set(),
+      proposals: new Map(),
+    };
+    this.#records.set(name, record);
+    if (!latest || isHigher(ballot, latest.ballot)) this.#latest = record;
+    if (this.#node.mayBeHoldingMessages) this.#overtaking.push({ previous: latest?.ballot, record });
+    else this.#overtaking = [];
+    return record;
   }
 
   /**

@@ -49,7 +49,10 @@ export class LeaderModel implements NodeModel<LeaderMessage> {
   readonly #outcomes = new Map<string, OpenCommand["outcome"]>();
   /** Each slot and value that the node has ever proposed together. */
   readonly #proposedKeys = new Set<string>();
-  #mayStartBallot = false;
+  /** Whether a BecomeLeader is still waiting for a new ballot. */
+  #owesBallot = false;
+  /** When the BecomeLeaders arrived that no ballot has used up. Each allows one, whose Prepares may wait in a batch. */
+  #ballotRequestsMs: number[] = [];
   #roleChangedMs: number | undefined;
   /** When each acceptor was last sent the request of a phase. */
   readonly #sentMs = new Map<Phase, Map<NodeId, number>>();
@@ -80,7 +83,8 @@ export class LeaderModel implements NodeModel<LeaderMessage> {
 
   onStart(): void {
     this.#commands = [];
-    this.#mayStartBallot = false;
+    this.#owesBallot = false;
+    this.#ballotRequestsMs = [];
     this.#roleChangedMs = undefined;
     this.#learner?.onStart();
   }
@@ -92,10 +96,11 @@ export class LeaderModel implements NodeModel<LeaderMessage> {
   onDeliver(from: NodeId, message: LeaderMessage): void {
     if (message.type === "Propose") return this.#onPropose(message.value);
     if (message.type === "BecomeLeader") {
-      this.#mayStartBallot = !this.rules.isLeading;
+      this.#owesBallot = !this.rules.isLeading;
+      if (this.#owesBallot) this.#ballotRequestsMs.push(this.#node.nowMs);
       this.#node.expectWithin(
         0,
-        () => !this.#mayStartBallot,
+        () => !this.#owesBallot,
         anomalies.missingPrepare.of("l1"),
         () =>
           "l1 got BecomeLeader while it wasn't leading. Expected a Prepare with a new ballot, but it sent none",
@@ -181,15 +186,16 @@ export class LeaderModel implements NodeModel<LeaderMessage> {
   }
 
   #onPrepare(to: NodeId, { ballot, fromSlot }: Prepare): void {
-    const previous = this.rules.latest;
+    const isNew = !this.rules.hasPrepared(ballot);
     const record = this.rules.onPrepare(ballot);
-    if (record !== previous) {
-      if (!this.#mayStartBallot)
+    if (isNew) {
+      this.#ballotRequestsMs = this.#ballotRequestsMs.filter((ms) => !this.rules.isSettled(ms));
+      if (this.#ballotRequestsMs.shift() === undefined)
         fail(
           anomalies.prematureBallot.of("l1", formatBallot(ballot)),
           `l1 started ballot ${formatBallot(ballot)}. Expected a new ballot only for a BecomeLeader that arrives while it isn't leading`,
         );
-      this.#mayStartBallot = false;
+      this.#owesBallot = false;
     }
     // Once phase 1 is over, another Prepare is wasteful, but nothing depends on its promises.
     for (let slot = 1; slot < fromSlot && record.quorumMs === undefined; slot++) {
@@ -247,7 +253,7 @@ export class LeaderModel implements NodeModel<LeaderMessage> {
       acceptors.find((id) => !phase.repliers.has(id) && (sentMs.get(id) ?? 0) <= nowMs);
     const isOver = () =>
       !this.rules.isActive(record) ||
-      this.#mayStartBallot ||
+      this.#owesBallot ||
       phase.quorumMs !== undefined ||
       this.rules.learnable.has(slot ?? 0);
     // A timer that all slots share may skip the youngest, so allow two periods.

@@ -59,6 +59,8 @@ export class ProposerModel
   #hasProposed = false;
   #chosenCount = 0;
   #maxChosenCount = 1;
+  /** The time until which a Prepare may still leave, because the first Chosen has overtaken it in a batch. */
+  #heldUntilMs = -1;
   /** Increases whenever the node sends a request or gets a useful reply. */
   #progress = 0;
 
@@ -94,6 +96,7 @@ export class ProposerModel
     this.#hasProposed = false;
     this.#chosenCount = 0;
     this.#maxChosenCount = 1;
+    this.#heldUntilMs = -1;
   }
 
   onPeerReceive(peer: NodeId, message: LeaderMessage): void {
@@ -193,6 +196,8 @@ export class ProposerModel
         `p1 sent ${to} ${message.type}. Expected only Prepare and Accept to acceptors, and Chosen to its application`,
       );
     this.rules.assertLearnable(message.slot, message.value);
+    if (this.#chosenCount === 0 && this.node.mayBeHoldingMessages)
+      this.#heldUntilMs = this.node.nowMs + maxBatchMs;
     if (++this.#chosenCount > this.#maxChosenCount && this.node.gradesMinorRules)
       fail(
         anomalies.repeatedChosen.of("p1"),
@@ -207,14 +212,16 @@ export class ProposerModel
         anomalies.unpreparedSlot.of("p1", formatBallot(ballot)),
         `p1 sent a Prepare with fromSlot ${fromSlot}, so the promises won't report slot 1. Expected 1`,
       );
-    if (this.rules.onPrepare(ballot) === previous) return;
+    const isNew = !this.rules.hasPrepared(ballot);
+    this.rules.onPrepare(ballot);
+    if (!isNew) return;
     const summary = `p1 started ballot ${formatBallot(ballot)}`;
     if (this.#ownValues.length === 0)
       fail(
         anomalies.prematureBallot.of("p1", formatBallot(ballot)),
         `${summary} before its application had proposed anything`,
       );
-    if (this.#chosenCount > 0 && this.node.gradesMinorRules)
+    if (this.#chosenCount > 0 && this.node.nowMs > this.#heldUntilMs && this.node.gradesMinorRules)
       fail(
         anomalies.needlessRequest.of("p1", formatBallot(ballot)),
         `${summary} after it had reported a value as chosen. Expected it to stop`,

@@ -26,6 +26,8 @@ interface Attempt {
   readonly atMs: number;
   /** Whether the lock may have been someone else's when it arrived. */
   readonly mayBeBusy: boolean;
+  /** The number of grants that had been revealed when it arrived. */
+  readonly grantCount: number;
   isAnswered?: boolean;
 }
 
@@ -58,6 +60,13 @@ class LockFacts {
   isHolder(worker: NodeId, id: number): boolean {
     const latest = this.grants.at(-1);
     return latest?.worker === worker && latest.id === id;
+  }
+
+  /** Returns whether a token repeats a grant that was still the latest when the attempt arrived, but no longer is. */
+  isOvertaken({ worker, id, grantCount }: Attempt, token: number): boolean {
+    return this.grants
+      .slice(Math.max(0, grantCount - 1), -1)
+      .some((grant) => grant.worker === worker && grant.id === id && grant.token === token);
   }
 
   mayBeBusyFor(worker: NodeId, id: number, atMs: number): boolean {
@@ -163,7 +172,13 @@ export class LockServiceModel extends ModelBase<Exercise, LockMessage> implement
     const { nowMs } = this.node;
     if (message.type === "Acquire") {
       const { id } = message;
-      const attempt: Attempt = { worker, id, atMs: nowMs, mayBeBusy: lock.mayBeBusyFor(worker, id, nowMs) };
+      const attempt: Attempt = {
+        worker,
+        id,
+        atMs: nowMs,
+        mayBeBusy: lock.mayBeBusyFor(worker, id, nowMs),
+        grantCount: lock.grants.length,
+      };
       lock.attempts = [...lock.attempts.filter(({ atMs }) => atMs + maxBatchMs >= nowMs), attempt];
       this.node.expectWithin(
         0,
@@ -207,6 +222,7 @@ export class LockServiceModel extends ModelBase<Exercise, LockMessage> implement
     const summary = `${to} asked for ${formatValue(reply.key)} with id ${attempt.id} at ${attempt.atMs} ms`;
     const restart = lock.restartMs === undefined ? "" : `, and the service restarted at ${lock.restartMs} ms`;
     const context = `${lock.history}${restart}, with leaseMs = ${this.config.leaseMs}`;
+    if (reply.type === "Granted" && lock.isOvertaken(candidates[0] as Attempt, reply.token)) return;
     if (reply.type === "Granted") return this.#checkGrant(attempt, reply, summary, context);
     const isPlausible =
       candidates.some(({ mayBeBusy }) => mayBeBusy) ||

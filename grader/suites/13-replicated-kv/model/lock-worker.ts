@@ -70,6 +70,8 @@ class AppendFacts {
   readonly item: string;
   readonly granted = new Set<number>();
   readonly released = new Set<number>();
+  /** The released tokens whose Read or Write may still be waiting in a batch, each with the time of its Release. */
+  readonly justReleasedMs = new Map<number, number>();
   readonly fencedAtMs = new Map<number, number>();
   readonly reads: { readonly token: number; readonly items: string[] }[] = [];
   /** The token that the worker is using, and must renew. */
@@ -108,6 +110,8 @@ export class LockWorkerModel extends ModelBase<Exercise, LockMessage> implements
   readonly lists: Map<string, LockedList>;
   #current: AppendFacts | undefined;
   #previous: AppendFacts | undefined;
+  /** The Appends whose Appended may have overtaken messages that are still waiting in a batch. */
+  #justFinished: AppendFacts[] = [];
   #interrupted: AppendFacts | undefined;
   /** The Append that used each key and ID. */
   readonly #owners = new Map<string, AppendFacts>();
@@ -199,6 +203,7 @@ export class LockWorkerModel extends ModelBase<Exercise, LockMessage> implements
   onCrash(): void {
     if (this.#isBusy()) this.#interrupted = this.#current;
     this.#current = this.#previous = undefined;
+    this.#justFinished = [];
   }
 
   onPeerReceive(peer: NodeId, message: LockMessage): void {
@@ -225,6 +230,25 @@ export class LockWorkerModel extends ModelBase<Exercise, LockMessage> implements
   }
 
   onSend(to: NodeId, message: LockMessage): void {
+    const { nowMs } = this.node;
+    this.#justFinished = this.#justFinished.filter(
+      ({ finishedAtMs = 0 }) => nowMs <= finishedAtMs + maxBatchMs,
+    );
+    this.#checkSend(to, message);
+    if (this.node.mayBeHoldingMessages) return;
+    this.#justFinished = [];
+    this.#current?.justReleasedMs.clear();
+  }
+
+  /** Returns the Append that a request belongs to, if that has only just finished. */
+  #findOvertaken(message: LockMessage): AppendFacts | undefined {
+    const finished = this.#justFinished.filter(({ key }) => key === message.key);
+    if ("token" in message) return finished.find(({ granted }) => granted.has(message.token));
+    const owner = this.#owners.get(`${(message as { id: number }).id} ${message.key}`);
+    return finished.find((facts) => facts === owner);
+  }
+
+  #checkSend(to: NodeId, message: LockMessage): void {
     const { service, store } = this.config;
     const recipients = {
       Acquire: service,
@@ -242,6 +266,9 @@ export class LockWorkerModel extends ModelBase<Exercise, LockMessage> implements
     );
     if (message.type === "Release") return this.#checkRelease(message.key, message.token);
     if (message.type === "Appended") return this.#checkAppended(message);
+    const overtaken = this.#findOvertaken(message);
+    if (overtaken && message.type === "Write") this.#checkWrite(overtaken, message);
+    if (overtaken) return;
     const facts = this.#current;
     assertThat(
       facts !== undefined && facts.finishedAtMs === undefined && facts.key === message.key,
@@ -272,33 +299,17 @@ export class LockWorkerModel extends ModelBase<Exercise, LockMessage> implements
 
   #checkStoreRequest(facts: AppendFacts, request: StoreRequest): void {
     const { token } = request;
+    const { nowMs } = this.node;
+    const mayBeOvertaken =
+      nowMs <= (facts.justReleasedMs.get(token) ?? Number.NEGATIVE_INFINITY) + maxBatchMs;
     assertThat(
-      this.node.nowMs <= (facts.fencedAtMs.get(token) ?? Number.POSITIVE_INFINITY) + maxBatchMs &&
-        !facts.released.has(token),
+      nowMs <= (facts.fencedAtMs.get(token) ?? Number.POSITIVE_INFINITY) + maxBatchMs &&
+        (!facts.released.has(token) || mayBeOvertaken),
       anomalies.deadToken.of(facts.key),
       `w1 sent ${formatMessage(request)} after ` +
         `that token was ${facts.released.has(token) ? "released" : "Fenced"}. Expected it to acquire another`,
     );
-    if ("items" in request) {
-      const reads = facts.reads.filter((read) => read.token === token);
-      const basis = reads.find(
-        ({ items }) => canonical(items.concat(facts.item)) === canonical(request.items),
-      );
-      assertThat(
-        basis !== undefined,
-        anomalies.writeWithoutRead.of(facts.key, facts.item),
-        `w1 sent ${formatMessage(request)}. Expected ` +
-          (reads[0]
-            ? formatValue(reads[0].items.concat(facts.item))
-            : "it to wait for a ReadOk with that key and token"),
-      );
-      assertThat(
-        !basis.items.includes(facts.item),
-        anomalies.duplicateItem.of(facts.key, facts.item),
-        `w1 read ${formatValue(basis.items)}, and wrote ${formatValue(request.items)}. ` +
-          "Expected it to see that an earlier Write had succeeded",
-      );
-    }
+    if (request.type === "Write") this.#checkWrite(facts, request);
     if (token > (facts.token ?? 0)) {
       facts.token = token;
       this.#expectRenewal(facts, token);
@@ -306,9 +317,29 @@ export class LockWorkerModel extends ModelBase<Exercise, LockMessage> implements
     this.#expectRequest(facts);
   }
 
+  #checkWrite(facts: AppendFacts, request: Extract<LockMessage, { type: "Write" }>): void {
+    const reads = facts.reads.filter((read) => read.token === request.token);
+    const basis = reads.find(({ items }) => canonical(items.concat(facts.item)) === canonical(request.items));
+    assertThat(
+      basis !== undefined,
+      anomalies.writeWithoutRead.of(facts.key, facts.item),
+      `w1 sent ${formatMessage(request)}. Expected ` +
+        (reads[0]
+          ? formatValue(reads[0].items.concat(facts.item))
+          : "it to wait for a ReadOk with that key and token"),
+    );
+    assertThat(
+      !basis.items.includes(facts.item),
+      anomalies.duplicateItem.of(facts.key, facts.item),
+      `w1 read ${formatValue(basis.items)}, and wrote ${formatValue(request.items)}. ` +
+        "Expected it to see that an earlier Write had succeeded",
+    );
+  }
+
   #checkRelease(key: string, token: number): void {
-    for (const facts of [this.#previous, this.#current]) {
+    for (const facts of new Set([...this.#justFinished, this.#previous, this.#current])) {
       if (facts?.key !== key) continue;
+      if (!facts.released.has(token)) facts.justReleasedMs.set(token, this.node.nowMs);
       facts.released.add(token);
       if (token !== facts.token || facts.isConfirmed || facts.fencedAtMs.has(token)) continue;
       // The failure waits for the end of the batch, in case a false Appended follows, which is worse.
@@ -337,6 +368,7 @@ export class LockWorkerModel extends ModelBase<Exercise, LockMessage> implements
     );
     facts.isConfirmed = true;
     facts.finishedAtMs = this.node.nowMs;
+    this.#justFinished.push(facts);
     if (!this.node.gradesMinorRules) return;
     const { token } = facts;
     this.node.expectWithin(

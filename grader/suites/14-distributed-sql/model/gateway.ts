@@ -9,6 +9,8 @@ import { GatewayContract, tagTable } from "./gateway-contract.ts";
 import { drawLayout, type GatewayLayout, GatewayPeers } from "./gateway-peers.ts";
 import { drawStep } from "./steps.ts";
 
+const maxLockedPerMs = 50;
+
 export interface GatewayFeatures {
   /** Whether other gateways commit conflicting transactions, and abort this one's. */
   readonly conflicts?: boolean;
@@ -61,6 +63,10 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
   readonly #sendSteps = new Map<GatewayMessage, number>();
   /** The replies so far, for each key and for the oracle. */
   readonly #replies = new Map<string, GatewayMessage[]>();
+  /** The latest millisecond in which commands met locks while the gateway may have been batching, and how many did. */
+  #blocked = { atMs: 0, count: 0 };
+  /** The commands that the network holds back until the gateway sends something in a later millisecond. */
+  readonly #delayed: { readonly peer: NodeId; readonly command: Command }[] = [];
   /** How often a duplicate of an earlier reply arrives just ahead of a new one, when it is most easily mistaken for it. */
   #echoRate: number;
   /** If set, the first Commit or Rollback for each transaction and key is lost. These have been already. */
@@ -200,6 +206,9 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
   }
 
   onSend(to: NodeId, message: GatewayMessage): void {
+    if (this.node.nowMs > this.#blocked.atMs)
+      for (const { peer, command } of this.#delayed.splice(0))
+        this.node.network.add(this.self, peer, command);
     if (this.#shouldBeIdle)
       fail(
         anomalies.extraMessage.of(to),
@@ -224,8 +233,21 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
       this.#lostEndings?.has(ending) === false
     )
       return void this.#lostEndings.add(ending);
+    if (this.#isSpinning(command)) return void this.#delayed.push({ peer, command });
     const reply = this.world.apply(command);
     if (reply) this.#reply(peer, key, { ...reply, startTs, key });
+  }
+
+  /**
+   * A request may overtake the command that resolves its lock, and be resent for every Locked until that command leaves
+   * its batch. The model's round trips take no time, so the batch would never leave unless one of them were delayed.
+   */
+  #isSpinning(command: Command): boolean {
+    const { nowMs, mayBeHoldingMessages } = this.node;
+    if (!mayBeHoldingMessages || this.world.store.predict(command).type !== "Locked") return false;
+    const count = this.#blocked.atMs === nowMs ? this.#blocked.count + 1 : 1;
+    this.#blocked = { atMs: nowMs, count };
+    return count > maxLockedPerMs;
   }
 
   #reply(peer: NodeId, subject: string, reply: GatewayMessage): void {

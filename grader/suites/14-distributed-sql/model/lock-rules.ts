@@ -13,6 +13,8 @@ interface Wait {
   readonly holder: Intent;
   readonly sinceMs: number;
   stage: "waiting" | "due" | "decided" | "resolved" | "over";
+  /** Whether the request has been resent ahead of the command that resolves the lock, which may be in a batch. */
+  isResent?: boolean;
 }
 
 /** The rules of 14.5 and 14.6: when a gateway may abort a transaction, when it must, and what it does next. */
@@ -89,9 +91,11 @@ export class LockRules {
   onSend({ type, startTs, key }: Command): void {
     for (const wait of this.#waits) {
       if (wait.key !== key) continue;
-      if (wait.stage === "decided" && startTs === wait.holder.startTs) wait.stage = "resolved";
-      if (wait.stage === "resolved" && startTs === wait.attempt.startTs && type === wait.type)
-        wait.stage = "over";
+      const isRequest = startTs === wait.attempt.startTs && type === wait.type;
+      if (wait.stage === "decided" && isRequest) wait.isResent = true;
+      if (wait.stage === "decided" && startTs === wait.holder.startTs)
+        wait.stage = wait.isResent ? "over" : "resolved";
+      if (wait.stage === "resolved" && isRequest) wait.stage = "over";
     }
   }
 

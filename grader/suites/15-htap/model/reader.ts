@@ -56,6 +56,9 @@ interface QueryRecord {
   readonly stores: NodeId[];
   selectCount: number;
   isComplete: boolean;
+  /** The times until which a ReadIndex and a Select may still leave, because its next message overtook them in a batch. */
+  readIndexUntilMs?: number;
+  selectUntilMs?: number;
 }
 
 /** One transmission of a ReadIndex. They are numbered from 1 in the order of sending. */
@@ -241,7 +244,8 @@ export class ReaderModel
       const text = `r1 sent ${to} ${type} for query ${seq}, which ${record ? "already has its result" : "was never issued"}`;
       if (type === "QueryResult") fail(anomalies.strayResult.of(seq), text);
       if (!record || type !== "Select") fail(anomalies.misdirectedMessage.of(seq, to), text);
-      if (this.node.gradesMinorRules) fail(anomalies.needlessRequest.of(seq, to), text);
+      if (this.node.gradesMinorRules && !this.#mayBeHeld(record, record.selectUntilMs))
+        fail(anomalies.needlessRequest.of(seq, to), text);
       return;
     }
     if (type === "QueryResult" && to === app) return this.#onResult(record, message);
@@ -254,6 +258,10 @@ export class ReaderModel
         `${engine === "rows" ? `a Select to ${rowStore}` : `a ReadIndex to ${rowStore} and then a Select to a column store`}, ` +
         `but r1 sent ${to} ${formatMessage(message)}`,
     );
+  }
+
+  #mayBeHeld({ incarnation }: QueryRecord, untilMs = -1): boolean {
+    return incarnation === this.node.incarnation && this.node.nowMs <= untilMs;
   }
 
   #onReadIndex(message: ReadIndex): void {
@@ -279,7 +287,9 @@ export class ReaderModel
         anomalies.wrongEngine.of(seq),
         `query ${seq} is for the engine "rows". Expected a Select, but r1 sent a ReadIndex`,
       );
-    if (waiting.length === 0 && this.node.gradesMinorRules)
+    const isOvertaken = () =>
+      [...this.#queries.values()].some((other) => this.#mayBeHeld(other, other.readIndexUntilMs));
+    if (waiting.length === 0 && this.node.gradesMinorRules && !isOvertaken())
       fail(
         anomalies.needlessRequest.of(seq),
         `r1 sent ReadIndex ${seq}, but no query is waiting for a read index`,
@@ -311,6 +321,8 @@ export class ReaderModel
     const { seq, query, minPosition } = select;
     const { request, startMs, readStateTimes } = record;
     const count = ++record.selectCount;
+    if (count === 1 && request.engine === "columns" && this.node.mayBeHoldingMessages)
+      record.readIndexUntilMs = this.node.nowMs + maxBatchMs;
     assertEqual(query, request.query, anomalies.alteredQuery.of(seq), `the query in Select ${seq}`);
     if (request.engine === "columns") this.#checkFreshness(record, to, select);
     if (!(minPosition <= this.#position))
@@ -375,6 +387,7 @@ export class ReaderModel
           `${formatValue(replies, 200)}, got ${formatValue({ position, rows }, 200)}`,
       );
     record.isComplete = true;
+    if (this.node.mayBeHoldingMessages) record.selectUntilMs = this.node.nowMs + maxBatchMs;
   }
 
   #runUntilComplete(): void {

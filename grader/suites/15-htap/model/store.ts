@@ -61,6 +61,8 @@ export class ColumnStoreModel
   /** The store can't be beyond this position, even if it keeps entries that arrived early. */
   #maxPosition = 0;
   #ackedPosition = 0;
+  /** This incarnation's Fetches that may have overtaken one in a batch, each with `#ackedPosition` until then. */
+  #recentAcks: { readonly before: number; readonly atMs: number }[] = [];
   /** The highest acknowledgment that has reached the row store. */
   #discardedPosition = 0;
   #fetchCount = 0;
@@ -158,6 +160,7 @@ export class ColumnStoreModel
 
   onStart(): void {
     this.#selects.clear();
+    this.#recentAcks = [];
     this.#minPosition = this.#ackedPosition;
     this.#expectFetch(0, "col has started. Expected a Fetch");
   }
@@ -243,12 +246,18 @@ export class ColumnStoreModel
         anomalies.prematureAck.of("col"),
         `col acknowledged position ${after}, but it never received entry ${this.#maxPosition + 1}, which the row store will now discard`,
       );
-    if (after < this.#ackedPosition)
+    const { nowMs, mayBeHoldingMessages } = this.node;
+    const recentAcks = this.#recentAcks.filter(({ atMs }) => nowMs <= atMs + maxBatchMs);
+    const minAfter = recentAcks[0]?.before ?? this.#ackedPosition;
+    if (after < minAfter)
       fail(
         anomalies.lostEntries.of("col"),
-        `col had acknowledged position ${this.#ackedPosition}: expected a Fetch with at least that position, got after = ${after}`,
+        `col had acknowledged position ${minAfter}: expected a Fetch with at least that position, got after = ${after}`,
       );
-    this.#ackedPosition = after;
+    this.#recentAcks = mayBeHoldingMessages
+      ? [...recentAcks, { before: this.#ackedPosition, atMs: nowMs }]
+      : [];
+    this.#ackedPosition = Math.max(this.#ackedPosition, after);
     this.#minPosition = Math.max(this.#minPosition, after);
     this.#fetchCount++;
     this.#expectFetch(this.#config.fetchMs, "fetchMs has passed since the last Fetch. Expected another");

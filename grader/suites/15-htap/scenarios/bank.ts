@@ -3,6 +3,7 @@ import type { AnyNode, Application, Invariant, NodeId } from "#lib/sim";
 import type { Engine, Exercise, StoreMessage } from "#protocol/15-htap";
 import { anomalies } from "../rules.ts";
 import { transfer } from "./accounts.ts";
+import { AckedPositions } from "./acked-positions.ts";
 import { type ClientPlan, createQueryClient, type QueryViolations } from "./client.ts";
 import { type RowMessage, RowStore } from "./row-store.ts";
 import { RowStoreLog } from "./row-store-log.ts";
@@ -125,12 +126,14 @@ class Writer implements Application<RowMessage, "next"> {
 /** Checks that the position acknowledged by a column store never decreases. */
 class AckDurability implements Invariant {
   readonly anomaly = anomalies.lostEntries;
-  readonly #positions = new Map<NodeId, number>(columnStores.map((id) => [id, 0]));
+  readonly #positions = new Map(columnStores.map((id) => [id, new AckedPositions()]));
 
-  onEvent: NonNullable<Invariant["onEvent"]> = ({ node, inApp, effects }) => {
-    const before = this.#positions.get(node);
-    if (before === undefined || inApp) return undefined;
-    let position = before;
+  onEvent: NonNullable<Invariant["onEvent"]> = (event) => {
+    const { node, inApp, effects, ms } = event;
+    const acked = this.#positions.get(node);
+    if (!acked || inApp) return undefined;
+    acked.onEvent(event);
+    const position = acked.binding;
     for (const effect of effects) {
       if (effect.effect !== "send") continue;
       const message = effect.message as StoreMessage;
@@ -142,17 +145,17 @@ class AckDurability implements Invariant {
             `but is now fetching the entries after ${message.after}, which the row store has discarded.`,
           anomaly: this.anomaly.citing({ sender: node, after: position }),
         };
-      position = message.after;
+      acked.onSend(message.after, ms);
     }
-    this.#positions.set(node, position);
     return undefined;
   };
 
   /** Describes a column store that hasn't reached `end`, if there is one. */
   findUnfinished(end: number): string | undefined {
-    const lagging = [...this.#positions].find(([, position]) => position !== end);
+    const lagging = [...this.#positions].find(([, { highest }]) => highest !== end);
     return (
-      lagging && `${lagging[0]} has only acknowledged position ${lagging[1]}, but the log ends at ${end}.`
+      lagging &&
+      `${lagging[0]} has only acknowledged position ${lagging[1].highest}, but the log ends at ${end}.`
     );
   }
 }

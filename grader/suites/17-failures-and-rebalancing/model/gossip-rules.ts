@@ -113,7 +113,7 @@ export class GossipRules {
   }
 
   onGossip(to: NodeId, type: string, updates: readonly MemberUpdate[]): void {
-    const { maxPiggybacked, retransmitLimit } = this.#config;
+    const { maxPiggybacked } = this.#config;
     checkUpdates(updates, to, this.#node.gradesMinorRules ? maxPiggybacked : undefined);
     const describe = () => `${this.#self}'s ${type} to ${to} carries ${formatUpdates(updates)}`;
     for (const sent of updates) {
@@ -135,13 +135,20 @@ export class GossipRules {
           anomalies.uninformedSuspect.of(to),
           `${describe()}. Expected ${text} first, so that ${to} can refute it`,
         );
-      const count = this.#sendCounts.get(text) ?? 0;
-      if (hasRoom && count < retransmitLimit && !updates.some((update) => update.node === id))
-        fail(
-          anomalies.missingGossip.of(id),
-          `${describe()}. Expected ${text}, which it has gossiped ${pluralize(count, "time")} with a retransmitLimit of ${retransmitLimit}`,
-        );
+      if (hasRoom && !updates.some((update) => update.node === id)) this.#checkOmission(id, text, describe);
     }
+  }
+
+  /** An update may be left out once it has reached its limit, counting the messages that are still waiting in a batch. */
+  #checkOmission(id: NodeId, text: string, describe: () => string): void {
+    const { retransmitLimit } = this.#config;
+    const count = this.#sendCounts.get(text) ?? 0;
+    if (count >= retransmitLimit) return;
+    const anomaly = anomalies.missingGossip.of(id);
+    const complaint = `${describe()}. Expected ${text}, which it has gossiped ${pluralize(count, "time")} with a retransmitLimit of ${retransmitLimit}`;
+    if (!this.#node.mayBeHoldingMessages) fail(anomaly, complaint);
+    const isMet = () => this.#getView(id).isUnknown || (this.#sendCounts.get(text) ?? 0) >= retransmitLimit;
+    this.#node.expectWithin(0, isMet, anomaly, () => complaint);
   }
 
   #onOwnUpdate(update: MemberUpdate, describe: () => string): void {

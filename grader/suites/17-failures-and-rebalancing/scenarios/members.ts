@@ -1,6 +1,7 @@
 import { type Cluster, measurePauses } from "#lib/nemesis";
 import {
   app,
+  canonical,
   type Effect,
   type Failure,
   type Invariant,
@@ -153,14 +154,38 @@ export function findSent<Type extends MemberMessage["type"]>(
   );
 }
 
+/** Follows the timers that are short enough to end a batch, to tell how long a pause has delayed a member's messages. */
+class BatchTimers {
+  /** When each member's timers are due. */
+  readonly #dueMs = new Map<NodeId, Map<string, number>>();
+
+  /** Returns the time by which the event's messages would have left without a pause. */
+  onEvent({ node, kind, timer, ms, effects }: SimEvent): number {
+    const timers = this.#dueMs.get(node) ?? new Map<string, number>();
+    this.#dueMs.set(node, timers);
+    const unpausedMs = Math.min(ms, ...timers.values());
+    if (kind === "crash") timers.clear();
+    if (kind === "timer" && timers.size > 0) timers.delete(canonical(timer));
+    for (const effect of effects) {
+      if (effect.effect === "setTimer" && effect.delayMs <= batchingMs / 2)
+        timers.set(canonical(effect.timer), ms + effect.delayMs);
+      else if ("timer" in effect && timers.size > 0) timers.delete(canonical(effect.timer));
+    }
+    return unpausedMs;
+  }
+}
+
 /** Checks that every reported failure is of a probe that got no Ack, direct or relayed. */
 function checkProbeFailures(): Invariant {
   /** The recent probes, keyed by origin and target, as in "n1 n2". */
   const probes = new Map<string, { readonly seq: number; readonly ms: number; ackedMs?: number }[]>();
+  const batchTimers = new BatchTimers();
   return {
     anomaly: anomalies.wronglyFailedProbe,
-    onEvent({ ms, node, inApp, message, effects }) {
+    onEvent(event) {
+      const { ms, node, inApp, message, effects } = event;
       if (inApp) return undefined;
+      const reportMs = batchTimers.onEvent(event);
       const received = message as MemberMessage | undefined;
       if (received?.type === "Ack" && received.origin === node) {
         for (const [pair, sent] of probes) {
@@ -175,7 +200,7 @@ function checkProbeFailures(): Invariant {
             anomaly: anomalies.wronglyFailedProbe.of(node, failure.node),
             text: `${node} reported a failed probe of ${failure.node}, which it has never probed.`,
           };
-        if (sent.every(({ ackedMs = ms }) => ackedMs + batchingMs < ms))
+        if (sent.every(({ ackedMs = ms }) => ackedMs + batchingMs < reportMs))
           return {
             anomaly: anomalies.wronglyFailedProbe.of(node, failure.node),
             text: `${node} reported a failed probe of ${failure.node}, although its last probe had been acked.`,

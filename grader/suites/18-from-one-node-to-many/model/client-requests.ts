@@ -20,6 +20,8 @@ export interface OpenRequest {
   write?: StoreCall;
   /** The last step that arrived while the request was open, and the earlier mode in which the request may have started. */
   overlap?: { readonly step: number; readonly mode: GatewayMode };
+  /** Set if a SetPhaseOk may have overtaken its Done in a batch. It has the values that were justified at that moment. */
+  heldDone?: { readonly values: readonly (string | null)[]; readonly untilMs: number };
 }
 
 const readsOldStore = (mode: GatewayMode) => mode === "old" || mode === "dualWrite";
@@ -84,7 +86,7 @@ export class ClientRequests {
   /** Checks a retransmission too, since the gateway may have acknowledged a freeze in the meantime. */
   checkWrite(call: StoreCall): void {
     const put = this.findPut(call.request as Write);
-    if (call.sendCount > 1 && put?.write !== call) return;
+    if (call.sendCount > 1 && (put?.write !== call || this.#mayBeDone(put))) return;
     if (!put)
       fail(
         anomalies.duplicateWrite.of(call.key, call.request.id),
@@ -118,6 +120,29 @@ export class ClientRequests {
         anomalies.duplicateResponse.of(seq),
         `g1 sent Done for request ${formatValue(seq)}, which isn't in flight. Expected at most one Done per request`,
       );
+    const isHeld =
+      this.#mayBeDone(request) &&
+      (request.message.type === "Put" || request.heldDone?.values.includes(value));
+    if (!isHeld) this.#checkFreshDone(request, value);
+    this.open.splice(this.open.indexOf(request), 1);
+  }
+
+  /** Runs at a SetPhaseOk. Returns whether the request may have finished by now, with its Done still waiting in a batch. */
+  allowHeldDone(request: OpenRequest): boolean {
+    if (this.#mayBeDone(request)) return true;
+    if (request.isLost || !this.#node.mayBeHoldingMessages) return false;
+    const calls = this.#calls.all.slice(request.firstCall).filter(({ key }) => key === request.message.key);
+    const seen = new Set(calls.flatMap(({ replies }) => replies.map(([row]) => row?.value ?? null)));
+    const values = [...seen].filter((value) => this.#isDoneAllowed(request, value));
+    if (values.length > 0) request.heldDone = { values, untilMs: this.#node.nowMs + maxBatchMs };
+    return values.length > 0;
+  }
+
+  #mayBeDone({ heldDone, isLost }: OpenRequest): boolean {
+    return heldDone !== undefined && !isLost && this.#node.nowMs <= heldDone.untilMs;
+  }
+
+  #checkFreshDone(request: OpenRequest, value: string | null): void {
     const { overlap } = request;
     if (
       overlap &&
@@ -133,7 +158,6 @@ export class ClientRequests {
           "Expected SetPhaseOk to wait for every request that follows the earlier rules",
       );
     this.#checkDone(request, value);
-    this.open.splice(this.open.indexOf(request), 1);
   }
 
   #isDoneAllowed(request: OpenRequest, value: string | null): boolean {

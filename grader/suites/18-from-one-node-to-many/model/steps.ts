@@ -138,14 +138,20 @@ export class StepRules {
 
   #finishChange({ step, action }: StartedStep): void {
     const { open } = this.#requests;
-    const undrained = open.find(
-      ({ mustDrain, isLost, write }) => mustDrain || (action === "freeze" && write && !isLost),
-    );
-    if (undrained)
-      fail(
-        anomalies.notDrained.of(undrained.message.key),
-        `g1 acknowledged step ${step} (${action}) while ${describeRequest(undrained)} was in flight`,
+    for (const request of open) {
+      const { mustDrain, isLost, write } = request;
+      const mayBeDone = this.#requests.allowHeldDone(request);
+      if (!mustDrain && !(action === "freeze" && write && !isLost)) continue;
+      const anomaly = anomalies.notDrained.of(request.message.key);
+      const text = `g1 acknowledged step ${step} (${action}) while ${describeRequest(request)} was in flight`;
+      if (!mayBeDone) fail(anomaly, text);
+      this.#node.expectWithin(
+        0,
+        () => !open.includes(request),
+        anomaly,
+        () => text,
       );
+    }
     this.#change = undefined;
     this.ackedMode = this.latestMode;
     this.#ackedMs = this.#node.nowMs;
