@@ -1,4 +1,4 @@
-import { fail, type NodeDriver } from "#engine/testkit/index.ts";
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Entries, Lsn, Snapshot, StreamMessage } from "#protocol/03-leader-follower";
 import { anomalies } from "../rules.ts";
@@ -35,6 +35,8 @@ export class ReplicationStream {
   #cursors = new Set<Lsn>();
   /** The starts of the messages that may have overtaken their predecessors, which must then end there. */
   #unexplained: Lsn[] = [];
+  /** The requests that new entries have used up, although their own empty reply may still be waiting in a batch. */
+  #overtaken: { readonly after: Lsn; readonly atMs: number }[] = [];
 
   constructor(follower: NodeId, node: NodeDriver<StreamMessage>) {
     this.follower = follower;
@@ -93,12 +95,18 @@ export class ReplicationStream {
     this.#requested = [];
     this.#cursors = new Set([this.ackedLsn]);
     this.#unexplained = [];
+    this.#overtaken = [];
   }
 
   checkEntries({ after, entries }: Entries): void {
     const isEmpty = entries.length === 0;
-    const { gradesMinorRules } = this.#node;
-    if (gradesMinorRules && isEmpty && !this.#requested.includes(after)) {
+    const { gradesMinorRules, mayBeHoldingMessages, nowMs } = this.#node;
+    const isRequested = this.#requested.includes(after);
+    this.#overtaken = this.#overtaken.filter(({ atMs }) => nowMs <= atMs + maxBatchMs);
+    const index = this.#overtaken.findIndex((request) => request.after === after);
+    if (isEmpty && !isRequested && index >= 0) return void this.#overtaken.splice(index, 1);
+    if (!isEmpty && isRequested && mayBeHoldingMessages) this.#overtaken.push({ after, atMs: nowMs });
+    if (gradesMinorRules && isEmpty && !isRequested) {
       fail(
         anomalies.needlessShipping.of(this.follower),
         `n1 sent ${this.follower} an empty Entries after LSN ${after}. Expected one only in reply to a StartReplication with that LSN`,

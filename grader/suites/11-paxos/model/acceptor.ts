@@ -118,7 +118,7 @@ export class AcceptorModel
   onSend(to: NodeId, reply: AcceptorMessage): void {
     const candidates = this.#open.filter(({ from, request }) => from === to && isReplyTo(reply, request));
     // Within a ballot, the requests that are granted precede those that are refused.
-    const open = candidates.at(reply.type === "Nack" ? -1 : 0);
+    const open = reply.type === "Nack" ? findRefused(candidates, reply) : candidates[0];
     const isInvented = () =>
       reply.type === "Accepted" && !this.#received.some((request) => isReplyTo(reply, request));
     if (open === undefined && this.#replies.some((sent) => canonical(sent) === canonical([to, reply]))) {
@@ -244,6 +244,13 @@ export class AcceptorModel
 /** The contract of an acceptor whose proposers never get beyond phase 1. */
 export class PrepareOnlyModel extends AcceptorModel {
   protected override readonly sendsAccepts = false;
+}
+
+/** Returns the last request that a Nack fits. It may have waited in a batch while a higher promise and later requests came. */
+function findRefused(candidates: readonly OpenRequest[], nack: Nack): OpenRequest | undefined {
+  const fits = ({ promised }: OpenRequest) =>
+    !promised || !nack.promised || !isHigher(promised, nack.promised);
+  return candidates.findLast(fits) ?? candidates.at(-1);
 }
 
 function isReplyTo(reply: AcceptorMessage, request: Prepare | Accept): boolean {
