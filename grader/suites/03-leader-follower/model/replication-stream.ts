@@ -1,4 +1,4 @@
-import { fail, type NodeDriver } from "#engine/testkit/index.ts";
+import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Entries, Lsn, Snapshot, StreamMessage } from "#protocol/03-leader-follower";
 import { anomalies } from "../rules.ts";
@@ -33,6 +33,10 @@ export class ReplicationStream {
   #requested: Lsn[] = [];
   /** The unused positions from a Status or from the end of a message. */
   #cursors = new Set<Lsn>();
+  /** The starts of the messages that may have overtaken their predecessors, which must then end there. */
+  #unexplained: Lsn[] = [];
+  /** The requests that new entries have used up, although their own empty reply may still be waiting in a batch. */
+  #overtaken: { readonly after: Lsn; readonly atMs: number }[] = [];
 
   constructor(follower: NodeId, node: NodeDriver<StreamMessage>) {
     this.follower = follower;
@@ -90,27 +94,44 @@ export class ReplicationStream {
     this.#open = [];
     this.#requested = [];
     this.#cursors = new Set([this.ackedLsn]);
+    this.#unexplained = [];
+    this.#overtaken = [];
   }
 
   checkEntries({ after, entries }: Entries): void {
     const isEmpty = entries.length === 0;
-    const { gradesMinorRules } = this.#node;
-    if (gradesMinorRules && isEmpty && !this.#requested.includes(after)) {
+    const { gradesMinorRules, mayBeHoldingMessages, nowMs } = this.#node;
+    const isRequested = this.#requested.includes(after);
+    this.#overtaken = this.#overtaken.filter(({ atMs }) => nowMs <= atMs + maxBatchMs);
+    const index = this.#overtaken.findIndex((request) => request.after === after);
+    if (isEmpty && !isRequested && index >= 0) return void this.#overtaken.splice(index, 1);
+    if (!isEmpty && isRequested && mayBeHoldingMessages) this.#overtaken.push({ after, atMs: nowMs });
+    if (gradesMinorRules && isEmpty && !isRequested) {
       fail(
         anomalies.needlessShipping.of(this.follower),
         `n1 sent ${this.follower} an empty Entries after LSN ${after}. Expected one only in reply to a StartReplication with that LSN`,
       );
     }
-    if (!this.#usePosition(after) && gradesMinorRules) {
-      fail(
-        anomalies.needlessShipping.of(this.follower),
-        `${this.follower} has acknowledged LSN ${this.ackedLsn}, ` +
-          `and was already sent the log up to LSN ${this.#shippedLsn}. Expected n1 to continue from there ` +
-          `or answer a new request, but it shipped the entries after LSN ${after}`,
-      );
-    }
+    if (!this.#usePosition(after) && gradesMinorRules) this.#expectPredecessor(after);
     this.#open = this.#open.filter((open) => open.after !== after || (isEmpty && open.needsEntries));
     this.#recordShipment(after + entries.length);
+  }
+
+  /** Rejects a message that starts at no allowed position, unless the one before it is still waiting in a batch. */
+  #expectPredecessor(after: Lsn): void {
+    const anomaly = anomalies.needlessShipping.of(this.follower);
+    const text =
+      `${this.follower} has acknowledged LSN ${this.ackedLsn}, ` +
+      `and was already sent the log up to LSN ${this.#shippedLsn}. Expected n1 to continue from there ` +
+      `or answer a new request, but it shipped the entries after LSN ${after}`;
+    if (!this.#node.mayBeHoldingMessages) fail(anomaly, text);
+    this.#unexplained.push(after);
+    this.#node.expectWithin(
+      0,
+      () => !this.#unexplained.includes(after),
+      anomaly,
+      () => text,
+    );
   }
 
   /** @param retainedAfter The LSN after which the leader must still have every entry. */
@@ -140,7 +161,9 @@ export class ReplicationStream {
   }
 
   #recordShipment(end: Lsn): void {
-    this.#cursors.add(end);
+    const index = this.#unexplained.indexOf(end);
+    if (index < 0) this.#cursors.add(end);
+    else this.#unexplained.splice(index, 1);
     this.#shippedLsn = Math.max(this.#shippedLsn, end);
   }
 }

@@ -23,7 +23,7 @@ interface OpenRequest {
   readonly request: Prepare | Accept;
   /** What earlier replies had committed the acceptor to when the request arrived. */
   readonly promised: Ballot | undefined;
-  readonly accepted: AcceptedSlots;
+  accepted: AcceptedSlots;
   /** Whether its ballot has since got a Nack, which doesn't say which request it answers. */
   isRefused?: boolean;
   /** The `fromSlot` of each Prepare in its ballot that was open at the same time. A promise may answer any of them. */
@@ -118,7 +118,7 @@ export class AcceptorModel
   onSend(to: NodeId, reply: AcceptorMessage): void {
     const candidates = this.#open.filter(({ from, request }) => from === to && isReplyTo(reply, request));
     // Within a ballot, the requests that are granted precede those that are refused.
-    const open = candidates.at(reply.type === "Nack" ? -1 : 0);
+    const open = reply.type === "Nack" ? findRefused(candidates, reply) : candidates[0];
     const isInvented = () =>
       reply.type === "Accepted" && !this.#received.some((request) => isReplyTo(reply, request));
     if (open === undefined && this.#replies.some((sent) => canonical(sent) === canonical([to, reply]))) {
@@ -141,6 +141,9 @@ export class AcceptorModel
       for (const other of candidates) other.isRefused = true;
       return this.#checkNack(open, reply);
     }
+    // The reply may answer a duplicate, and have overtaken the first one, which is then still to come.
+    if (request.type === "Prepare" && this.node.mayBeHoldingMessages)
+      for (const other of candidates) other.accepted = open.accepted;
     const promised = this.#findContradictedPromise(request) ?? open.promised;
     assertThat(
       !promised || !isHigher(promised, request.ballot),
@@ -241,6 +244,13 @@ export class AcceptorModel
 /** The contract of an acceptor whose proposers never get beyond phase 1. */
 export class PrepareOnlyModel extends AcceptorModel {
   protected override readonly sendsAccepts = false;
+}
+
+/** Returns the last request that a Nack fits. It may have waited in a batch while a higher promise and later requests came. */
+function findRefused(candidates: readonly OpenRequest[], nack: Nack): OpenRequest | undefined {
+  const fits = ({ promised }: OpenRequest) =>
+    !promised || !nack.promised || !isHigher(promised, nack.promised);
+  return candidates.findLast(fits) ?? candidates.at(-1);
 }
 
 function isReplyTo(reply: AcceptorMessage, request: Prepare | Accept): boolean {
