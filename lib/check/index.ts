@@ -72,6 +72,7 @@ export {
   type RegisterInput,
   register,
 } from "./linearizable/models.ts";
+export { SentHighWaterMark } from "./sent-high-water-mark.ts";
 export type { SessionGuarantee } from "./sessions/guarantees.ts";
 export type { SessionInput, SessionOperation } from "./sessions/session-history.ts";
 export type { SessionPattern, SessionWitness } from "./sessions/session-witness.ts";

@@ -1,9 +1,9 @@
+import { SentHighWaterMark } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
 import type { Entry, Exercise, Lsn, ReadReply, StreamMessage } from "#protocol/03-leader-follower";
 import { anomalies } from "../rules.ts";
-import { AckedLsns } from "./acked-lsns.ts";
 import { buildTable, type LoggedWrite, ReferenceLeader } from "./reference-nodes.ts";
 
 const followers = ["n2", "n3"];
@@ -85,7 +85,7 @@ function createClient(
 class FollowerChecker implements Invariant {
   readonly anomaly = anomalies.divergedReplica;
   readonly #history: StreamHistory;
-  readonly #acked = new Map(followers.map((id) => [id, new AckedLsns()]));
+  readonly #acked = new Map(followers.map((id) => [id, new SentHighWaterMark()]));
   #end = 0;
 
   constructor(history: StreamHistory) {
@@ -116,7 +116,7 @@ class FollowerChecker implements Invariant {
     return undefined;
   }
 
-  #checkAck({ node, ms }: SimEvent, acked: AckedLsns, message: StreamMessage): Violation | undefined {
+  #checkAck({ node, ms }: SimEvent, acked: SentHighWaterMark, message: StreamMessage): Violation | undefined {
     const before = acked.binding;
     if (message.type === "StartReplication" && message.after < before) {
       const text = `${node} acknowledged LSN ${before}, but now starts replication after LSN ${message.after}.`;

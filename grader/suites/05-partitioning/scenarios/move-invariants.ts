@@ -1,3 +1,4 @@
+import { SentHighWaterMark } from "#lib/check";
 import type { Operation } from "#lib/history";
 import { canonical, type Invariant, type NodeId, type SimEvent, type Violation } from "#lib/sim";
 import {
@@ -10,7 +11,6 @@ import {
   shardOf,
 } from "#protocol/05-partitioning";
 import { anomalies } from "../rules.ts";
-import { ReturnedVersions } from "./returned-versions.ts";
 
 export type MoveMessage = ControllerMessage | ServerMessage;
 export type KeyOperation = Operation<Command, string | null>;
@@ -52,7 +52,7 @@ export function formatCommand({ op, key, value }: Command): string {
 /** Checks that a version always identifies the same map, and that the directory's versions never regress. */
 export function monotonicMapVersions(directory: NodeId): Invariant {
   const seen = new Map<number, ShardMap>();
-  const returned = new ReturnedVersions();
+  const returned = new SentHighWaterMark();
   return {
     anomaly: anomalies.wrongMap,
     onEvent(event) {

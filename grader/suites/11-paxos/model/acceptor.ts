@@ -135,8 +135,11 @@ export class AcceptorModel
       );
     this.#open.splice(this.#open.indexOf(open), 1);
     const { request } = open;
-    for (const { request: other } of candidates)
-      if (other.type === "Prepare") for (const { fromSlots } of candidates) fromSlots.add(other.fromSlot);
+    // A request that stays open may stand in for one that an earlier reply was counted for, so it passes those slots on too.
+    const slots = candidates.flatMap(({ request: other, fromSlots }) =>
+      other.type === "Prepare" ? [other.fromSlot, ...fromSlots] : [],
+    );
+    for (const { fromSlots } of candidates) for (const slot of slots) fromSlots.add(slot);
     if (reply.type === "Nack") {
       for (const other of candidates) other.isRefused = true;
       return this.#checkNack(open, reply);

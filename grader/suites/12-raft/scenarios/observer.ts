@@ -61,7 +61,7 @@ export class ClusterObserver {
     const { node, kind, message, from, effects, ms } = event;
     const server = this.servers.get(node);
     if (!server) return undefined;
-    server.termOrder.onEvent(event);
+    server.sentTerms.onEvent(event);
     if (kind === "crash") {
       server.crash(sim.disk(node));
       return undefined;
@@ -96,9 +96,8 @@ export class ClusterObserver {
   }
 
   #onSend(server: ServerMirror, to: NodeId, message: RaftMessage, event: SimEvent): LogViolation | undefined {
-    const term = readSenderTerm(message);
-    const regression = term === undefined ? undefined : server.termOrder.onSend(message.type, term, event.ms);
-    const violation = regression ?? this.#durability.onSend(server, to, message, event.index);
+    const violation =
+      checkTermOrder(server, message, event.ms) ?? this.#durability.onSend(server, to, message, event.index);
     if (to !== app) return violation;
     switch (message.type) {
       case "BecameLeader":
@@ -161,6 +160,23 @@ export class ClusterObserver {
       `after ${before(prevTerm)}, but ${earlierHolder} had it after ${before(seen.prevTerm)}.`;
     return { anomaly: anomalies.divergedLog.of(seen.by, server.id), text, ...traceFilter(seen.entry, entry) };
   }
+}
+
+/** Checks that a server's term never decreases, as far as its messages show. */
+function checkTermOrder(
+  { id, sentTerms }: ServerMirror,
+  message: RaftMessage,
+  ms: number,
+): LogViolation | undefined {
+  const term = readSenderTerm(message);
+  if (term === undefined) return undefined;
+  sentTerms.onSend(term, ms);
+  const { binding } = sentTerms;
+  if (!(term < binding)) return undefined;
+  return {
+    anomaly: anomalies.termRegression.citing({ sender: id, term: binding }).of(id),
+    text: `${id} sent a message for term ${binding}, and later sent ${message.type} for term ${term}.`,
+  };
 }
 
 /**

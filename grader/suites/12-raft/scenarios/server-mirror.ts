@@ -1,7 +1,7 @@
+import { SentHighWaterMark } from "#lib/check";
 import type { DiskImage, DiskWrite, NodeId } from "#lib/sim";
 import type { Entry, RaftMessage, Snapshot } from "#protocol/12-raft";
 import { readSenderTerm } from "./invariants.ts";
-import { TermOrder } from "./term-order.ts";
 
 /** A server's state as reconstructed from its messages and disk writes: its log, the durable prefix and its term. */
 export class ServerMirror {
@@ -27,7 +27,8 @@ export class ServerMirror {
   lastEventMs = 0;
   /** Set while the log starts beyond the entries that the application has received. */
   gap: { readonly sinceMs: number; readonly isFromRestart: boolean } | undefined;
-  readonly termOrder: TermOrder;
+  /** The terms that it has sent, across crashes. */
+  readonly sentTerms = new SentHighWaterMark();
   /** The snapshots that it has received, by last index. A restart may finish installing any of them. */
   readonly #snapshots = new Map<number, Snapshot>();
   #unsyncedDrop: { readonly baseTerm: number | undefined; readonly members: readonly NodeId[] } | undefined;
@@ -35,7 +36,6 @@ export class ServerMirror {
   constructor(id: NodeId, members: readonly NodeId[]) {
     this.id = id;
     this.baseMembers = members;
-    this.termOrder = new TermOrder(id);
   }
 
   get end(): number {

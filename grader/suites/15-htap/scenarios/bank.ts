@@ -1,9 +1,9 @@
+import { SentHighWaterMark } from "#lib/check";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { AnyNode, Application, Invariant, NodeId } from "#lib/sim";
 import type { Engine, Exercise, StoreMessage } from "#protocol/15-htap";
 import { anomalies } from "../rules.ts";
 import { transfer } from "./accounts.ts";
-import { AckedPositions } from "./acked-positions.ts";
 import { type ClientPlan, createQueryClient, type QueryViolations } from "./client.ts";
 import { type RowMessage, RowStore } from "./row-store.ts";
 import { RowStoreLog } from "./row-store-log.ts";
@@ -126,7 +126,7 @@ class Writer implements Application<RowMessage, "next"> {
 /** Checks that the position acknowledged by a column store never decreases. */
 class AckDurability implements Invariant {
   readonly anomaly = anomalies.lostEntries;
-  readonly #positions = new Map(columnStores.map((id) => [id, new AckedPositions()]));
+  readonly #positions = new Map(columnStores.map((id) => [id, new SentHighWaterMark()]));
 
   onEvent: NonNullable<Invariant["onEvent"]> = (event) => {
     const { node, inApp, effects, ms } = event;
