@@ -54,7 +54,15 @@ export {
   traceComponent,
 } from "./component-events.ts";
 export { RecordingContext, watchClock } from "./context.ts";
-export { type Disk, DiskImage, type DiskLog, DiskView, type DiskWrite, DurableDisk } from "./disk.ts";
+export {
+  type Disk,
+  DiskImage,
+  type DiskLog,
+  DiskView,
+  type DiskWrite,
+  DurableDisk,
+  splitAtCrash,
+} from "./disk.ts";
 export type {
   Adversary,
   Annotation,

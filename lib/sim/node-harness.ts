@@ -92,6 +92,11 @@ export class NodeHarness<Message, Timer = never> {
     return image;
   }
 
+  /** The writes that a crash could lose now, oldest first. */
+  get unsyncedWrites(): readonly DiskWrite[] {
+    return [...this.#disk.unsynced];
+  }
+
   /** The unsynced writes that the last crash lost, oldest first. */
   get lostWrites(): readonly DiskWrite[] {
     return this.#disk.lost;

@@ -93,7 +93,7 @@ function describeGroup(
   about: TraceSubjects,
 ): FaultDescription {
   if (messageKinds.has(first.kind)) return describeMessageFault(index, first, group, about);
-  if (first.kind === "crash") return describeCrash(index, first, group, about);
+  if (first.kind === "crash") return describeCrash(index, first, about);
   return partitionKinds.has(first.kind)
     ? describePartition(index, first, group)
     : describeNodeFault(index, first);
@@ -149,7 +149,6 @@ function describeLosses(index: TraceIndex, link: string, counts: readonly number
 function describeCrash(
   index: TraceIndex,
   { entity, count, value }: InjectedFault,
-  group: readonly InjectedFault[],
   about: TraceSubjects,
 ): FaultDescription {
   const handler = index.handlers(entity)[count];
@@ -169,15 +168,15 @@ function describeCrash(
     const last = index.effects(handler.number).at(-1);
     if (last) parts.push(`having ${describePastEffect(last, about)}`);
   }
-  const mask = group.find(({ kind }) => kind === "survive")?.value ?? 0;
   const survivors = index
     .unsynced(entity, crash.number)
-    .filter((_, i) => Math.floor(mask / 2 ** i) % 2 === 1);
+    .filter(({ number }) => !crash.lostWrites?.includes(number));
   if (survivors.length > 0) {
     const writes = survivors.map(({ payload }) =>
       truncateWrite(payload as DiskWrite, 30, about).replace(/^writes /, ""),
     );
-    parts.push(`keeping unsynced writes (${writes.slice(0, 2).join(" and ")})`);
+    const others = writes.length > 2 ? [`${writes.length - 2} more`] : [];
+    parts.push(`keeping unsynced writes (${joinWords([...writes.slice(0, 2), ...others])})`);
   }
   const restart = index.findRestart(entity, crash.number);
   return {

@@ -18,8 +18,6 @@ const maxCrashes = 200;
 export interface WorkloadCrash extends HandlerCrash {
   /** The handler's position in the workload, from 0. */
   readonly handler: number;
-  /** The number of writes that are unsynced at the crash. */
-  readonly unsyncedCount: number;
 }
 
 /**
@@ -29,8 +27,8 @@ export interface WorkloadCrash extends HandlerCrash {
 export function planCrashes(handlers: readonly HandlerEffects[]): WorkloadCrash[] {
   const points = listDistinctPoints(handlers);
   const withSurvivors = (listMasks: (writeCount: number) => number[]) =>
-    points.flatMap((point) =>
-      listMasks(point.unsyncedCount).map((survivingWrites) => ({ ...point, survivingWrites })),
+    points.flatMap(({ unsyncedCount, ...point }) =>
+      listMasks(unsyncedCount).map((survivingWrites) => ({ ...point, survivingWrites })),
     );
   const all = withSurvivors(listSurvivorMasks);
   return [
@@ -49,7 +47,7 @@ function sample(crashes: readonly WorkloadCrash[]): WorkloadCrash[] {
  * at the end of a handler. One that only repeats the types sent since the last write, as a retransmission does, adds none.
  */
 function listDistinctPoints(handlers: readonly HandlerEffects[]) {
-  const points: Omit<WorkloadCrash, "survivingWrites">[] = [];
+  const points: { handler: number; skippedCount: number; unsyncedCount: number }[] = [];
   const sentTypes = new Set<unknown>();
   for (const [handler, { effects, unsyncedCount: earlierCount }] of handlers.entries()) {
     let unsyncedCount = earlierCount;

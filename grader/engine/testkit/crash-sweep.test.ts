@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { app, type Context, type Effect, type Node, type NodeId } from "#lib/sim";
+import { app, type Context, type DiskWrite, type Effect, type Node, type NodeId } from "#lib/sim";
 import { Trace } from "#lib/trace";
 import { defineRules } from "../course/rules.ts";
 import { assertThat } from "./assert.ts";
@@ -7,6 +7,7 @@ import { Choices } from "./choices.ts";
 import { setCheckInterceptor } from "./context/generated-tests.ts";
 import { planCrashes } from "./crash-points.ts";
 import { checkCrashSweep } from "./crash-sweep.ts";
+import { describeUnsyncedWrites } from "./crash-text.ts";
 import type { GeneratedCheck } from "./generated.ts";
 import type { NodeModel } from "./node-model.ts";
 import { RestartableHarness } from "./restartable-harness.ts";
@@ -181,13 +182,33 @@ function sweepHarness(createNode: () => Node<string, "Flush">): void {
 }
 
 test.each([
-  ["no sync", "both reply", "", "[] after n1 crashed and restarted"],
-  ["a late sync", "both reply sync", "", "[] after n1 crashed before it had synced"],
-  ["a write that overtakes another", "both b sync reply", "", "[b] after n1 crashed before"],
-  ["the same without a sync", "both b", "", "[b] after n1 crashed before"],
+  ["no sync", "both reply", "", "[] after n1 crashed and restarted, losing its unsynced write of a and b"],
+  [
+    "a late sync",
+    "both reply sync",
+    "",
+    "[] after n1 crashed and restarted, losing its unsynced write of a and b",
+  ],
+  [
+    "a write that overtakes another",
+    "both b sync reply",
+    "",
+    "keeping its unsynced write of b and losing its unsynced write of a and b",
+  ],
+  [
+    "the same without a sync",
+    "both b",
+    "",
+    "[b] after n1 crashed and restarted, keeping its unsynced write of b",
+  ],
   ["a torn write after four other effects", "other sync other sync a both sync reply", "", "[a] after"],
   ["a loss at the second restart", "both sync reply", "erase sync", "and then crashed again"],
-  ["a torn recovery", "both sync reply", "erase sync both sync", "and then crashed again before"],
+  [
+    "a torn recovery",
+    "both sync reply",
+    "erase sync both sync",
+    "and then crashed again and restarted, keeping",
+  ],
   ["an exception in the trial run", "fail", "", "broken"],
   ["an exception in its recovery", "both sync", "fail", "broken"],
 ])("a sweep finds %s, on a model and on a harness", (_bug, onPut, onRecovery, message) => {
@@ -207,7 +228,21 @@ test("a timer doesn't fire because a crash has skipped its cancellation", () => 
 
 test("a failure ends with the workload's description and the crash", () => {
   expect(() => sweepModel(() => createPairStore("both reply", ""))).toThrow(
-    /In this run, n1 gets a Put; it crashed and restarted$/,
+    /In this run, n1 gets a Put; it crashed and restarted, losing its unsynced write of a and b$/,
+  );
+});
+
+test("a crash is described by the writes that the disk really keeps", () => {
+  const deletion: DiskWrite = { write: "delete", records: ["commit/c-1"], set: {} };
+  const append: DiskWrite = { write: "append", entry: 1 };
+  expect(describeUnsyncedWrites([], 0)).toBe("");
+  expect(describeUnsyncedWrites([deletion], 1)).toBe(", keeping its unsynced deletion of commit/c-1");
+  expect(describeUnsyncedWrites([append, append], 0b01)).toBe(
+    ", keeping its unsynced append to the log and losing another unsynced append to the log",
+  );
+  // A log can't have a gap, so the second append is lost with the first.
+  expect(describeUnsyncedWrites([append, append], 0b10)).toBe(
+    ", losing its unsynced append to the log (2 times)",
   );
 });
 

@@ -26,7 +26,7 @@ export interface TracedHandler extends HandlerEffects {
 }
 
 /** The longest that a node may take to sync: it may queue a request, and then batch the write. */
-const maxSyncDelayMs = 2 * maxBatchMs;
+export const maxSyncDelayMs = 2 * maxBatchMs;
 
 /** A workload has its overlaps at no more than this many deliveries, which bounds the time to grade it. */
 const maxDeliveries = 40;
@@ -64,18 +64,15 @@ export function planOverlapCrashes(handlers: readonly TracedHandler[], overlap: 
   if (start < 0) return [];
   const sync = findDeferredSync(handlers, start);
   const untilMs = (handlers[start] as TracedHandler).atMs + maxSyncDelayMs;
-  return handlers.flatMap(({ effects, unsyncedCount, atMs }, handler) => {
+  return handlers.flatMap(({ effects, atMs }, handler) => {
     if (handler <= start || (sync < 0 ? atMs > untilMs : handler > sync)) return [];
     const early = handler === sync ? effects.slice(0, effects.findIndex(isSync)) : effects;
     const appliedCount = early.findLastIndex(({ effect }) => effect === "send") + 1;
     if (appliedCount === 0) return [];
-    const countUnsynced = (count: number, { effect }: Effect) =>
-      effect === "sync" ? 0 : count + Number(effect === "write");
     return {
       handler,
       skippedCount: effects.length - appliedCount,
       survivingWrites: 0,
-      unsyncedCount: effects.slice(0, appliedCount).reduce(countUnsynced, unsyncedCount),
     };
   });
 }
