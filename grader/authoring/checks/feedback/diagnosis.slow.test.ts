@@ -77,6 +77,36 @@ async function diagnoseEdit(part: string, file: string, edit: (text: string) => 
   return await measureDiagnosis(grader, { slug, part, overlay: [folder, base], base: [base] });
 }
 
+test("with group commit, the cause is the message that left early, and not the write", async () => {
+  const acknowledge =
+    'this.#send(ctx, from, { type: "ReplicaWriteAck", key: message.key, version: message.version });';
+  const batch = `if (newest([loadRow(ctx, message.key), message]) === message) {
+    const { key, version, value } = message;
+    ctx.disk.set("row/" + key, { key, version, value });
+    if (this.#waiting.push([from, message]) === 1) ctx.setTimer({ type: "Sync" }, 2);
+    return;
+  }`;
+  const flush = `case "Sync":
+    ctx.disk.sync();
+    for (const [from, message] of this.#waiting.splice(0)) this.onMessage(ctx, from, message);
+    return;`;
+  const { outcome } = await diagnoseEdit("04.2", "replica.ts", (text) =>
+    text
+      .replace("#opCount = 0;", "$& #waiting = [];")
+      .replace(
+        'case "ReplicaRead": {',
+        "$& if (this.#waiting.length) return void this.#waiting.push([from, message]);",
+      )
+      .replace(/(?<=case "ReplicaWrite":\s+)storeIfNewer\(ctx, message\);/, batch)
+      .replace('case "Retry":', `${flush} $&`),
+  );
+  expect(outcome?.cause).toMatchObject({
+    code: `return ${acknowledge}`,
+    label: "ReplicaWriteAck is sent before the sync",
+    isConfirmed: true,
+  });
+});
+
 test("an exception in a helper is quoted with its caller", async () => {
   const { outcome } = await diagnoseEdit(
     "01.1",

@@ -4,6 +4,7 @@ import type { FailingRun } from "../failing-run.ts";
 import type { ShownCause } from "../failure-report.ts";
 import { WorkBudget } from "../work-budget.ts";
 import type { CodeMap } from "./code-map.ts";
+import { isSyncDeferred, proposeHeldSends } from "./deferred-syncs.ts";
 import {
   findEventNumber,
   getTypeName,
@@ -40,14 +41,19 @@ export async function findCause(
   if (run.trace.length === 0) return undefined;
   const context = { code, trace: run.trace, calls: await listHandlerCalls(primary, budget) };
   // A sync between two writes can hide a torn update too, but the budgets seldom allow for one.
-  const repairs = [proposeLaterSends, proposeAtomicWrites, proposeSyncs, proposeTimers].flatMap((propose) =>
-    propose(context),
-  );
+  const proposers = [proposeLaterSends, proposeAtomicWrites, proposeHeldSends, proposeSyncs, proposeTimers];
+  const repairs = proposers.flatMap((propose) => propose(context));
+  let passingRuns: HandlerCall[][] | undefined;
   const fixes = async (trial: TrialRun, { alteration }: Pick<ProposedRepair, "alteration">) =>
     (await rerunTrial(trial, alteration, budget)) === "passed";
   for (const repair of repairs) {
     if (!(await fixes(primary, repair))) continue;
     const trials = await budget.exempt(getTrials);
+    if (repair.assumption) {
+      passingRuns ??= await budget.exempt(() => watchPassingRuns(trials, primary));
+      const { write, isDeferred } = repair.assumption;
+      if (isSyncDeferred(write, [context.calls, ...passingRuns]) !== isDeferred) continue;
+    }
     const relevant = trials.filter(
       ({ hasFailed, anomalyName }) => !hasFailed || anomalyName === primary.anomalyName,
     );
@@ -75,6 +81,20 @@ export async function findCause(
     return { cause, rows: repair.rows.map(({ number }) => number), fixedTests };
   }
   return undefined;
+}
+
+const watchingLimits = { runs: 12, steps: 500_000 };
+
+/** Returns the handler calls of a few passing runs. Those of the primary test come first, since they run the same code. */
+async function watchPassingRuns(trials: readonly TrialRun[], primary: TrialRun): Promise<HandlerCall[][]> {
+  const passing = trials.filter(({ hasFailed }) => !hasFailed);
+  const own = passing.filter(({ test }) => test === primary.test).slice(0, watchingLimits.runs / 3);
+  const onePerTest = new Map(passing.map((trial) => [trial.test, trial])).values();
+  const budget = new WorkBudget(watchingLimits.steps);
+  const runs: HandlerCall[][] = [];
+  for (const trial of [...new Set([...own, ...onePerTest])].slice(0, watchingLimits.runs))
+    runs.push(await listHandlerCalls(trial, budget));
+  return runs;
 }
 
 /** The steps for trying a repair on every test. Runs that no longer fail take longer than when they were sampled. */
@@ -136,12 +156,12 @@ export function findForbiddenSend(code: CodeMap, trace: Trace): ShownCause | und
 /** A trace omits the effects that follow a forbidden message, so the run is watched once more. */
 async function listHandlerCalls(trial: TrialRun, budget: WorkBudget): Promise<HandlerCall[]> {
   const calls: HandlerCall[] = [];
-  let event: ObservedEvent;
+  let entered: Omit<HandlerCall, "effects">;
   const observer = {
-    onEnter({ kind, node, timer }: ObservedEvent) {
-      event = { kind, node, timer };
+    onEnter({ kind, node, timer }: ObservedEvent, ms: number) {
+      entered = { event: { kind, node, timer }, ms };
     },
-    onExit: (effects: readonly Effect[]) => calls.push({ event, effects }),
+    onExit: (effects: readonly Effect[]) => calls.push({ ...entered, effects }),
   };
   await rerunTrial(trial, { createObserver: () => observer }, budget);
   return calls.slice(-maxCalls).reverse();

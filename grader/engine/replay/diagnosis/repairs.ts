@@ -10,6 +10,8 @@ import type { RerunAlteration } from "./trials.ts";
 /** One call of a handler, with all the effects that it requested. */
 export interface HandlerCall {
   readonly event: ObservedEvent;
+  /** The simulation time in milliseconds. */
+  readonly ms: number;
   readonly effects: readonly Effect[];
 }
 
@@ -18,6 +20,8 @@ export interface ProposedRepair {
   readonly alteration: RerunAlteration;
   /** A change that shifts the run's crashes in the same way, but repairs nothing. If it helps too, that was luck. */
   readonly control?: RerunAlteration;
+  /** The repair is good advice only if the node leaves the sync of this write to a timer, or only if it doesn't. */
+  readonly assumption?: { readonly write: SourceLine; readonly isDeferred: boolean };
   readonly source: SourceLine;
   /** What happened in the run, which is true whether or not the change helps. */
   readonly fact: string;
@@ -43,8 +47,11 @@ const sync: Effect = { effect: "sync" };
 const rewrite = (rewriteEffects: EffectRewrite): RerunAlteration => ({
   createObserver: () => ({ rewriteEffects }),
 });
-const isAt = (a: SourceLine | undefined, b: SourceLine | undefined) =>
-  a !== undefined && a.file === b?.file && a.line === b.line;
+
+/** Reports whether two places are on the same line of code. */
+export function isAt(a: SourceLine | undefined, b: SourceLine | undefined): boolean {
+  return a !== undefined && a.file === b?.file && a.line === b.line;
+}
 
 /** Returns the statement that requested an effect, followed by those that called it. */
 export function listFrames(source: EffectSource | undefined): SourceLine[] {
@@ -144,6 +151,7 @@ function proposeSyncAfter(group: readonly UnsyncedWrite[], { code, trace }: Repa
   return {
     alteration: insertSyncs(group, 1),
     control: insertSyncs(group, -1),
+    assumption: { write: source as EffectSource, isDeferred: false },
     source: frame,
     fact,
     remedy: `With a sync after it${others.length > 0 ? ` and after ${others.join(", ")}` : ""}, the run passes.`,
