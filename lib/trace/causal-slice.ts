@@ -6,8 +6,10 @@
 import { type FoldedRepeats, getLineShape } from "./fold-repeats.ts";
 import type { LineTopics } from "./line-topics.ts";
 import type { EventLine } from "./lines.ts";
+import type { MemoryChanges } from "./memory-changes.ts";
 import type { Trace } from "./trace.ts";
-import { findMostRelevant } from "./witnesses.ts";
+import { containsSubject, type TraceSubjects } from "./truncate.ts";
+import { findMostRelevant, isInFlightBetweenNodes } from "./witnesses.ts";
 
 /** The input of {@link sliceTrace}. */
 export interface SliceRequest {
@@ -15,12 +17,17 @@ export interface SliceRequest {
   /** The lines to choose from. */
   readonly lines: readonly EventLine[];
   readonly topics: LineTopics;
+  readonly memory: MemoryChanges;
   /** The lines that are taken regardless of the room. */
   readonly witnesses: ReadonlySet<EventLine>;
   /** Lines that probably matter although nothing points to them, such as faults. Later ones are closer. */
   readonly leads: readonly EventLine[];
-  /** The lines that put the nodes into their state, which are also taken regardless of the room. */
+  /** The faults, and the lines that put the nodes into their state, which are also taken regardless of the room. */
   readonly milestones: readonly EventLine[];
+  /** Further changes to that state, best first. They come before any causes, and may take a little more than the room. */
+  readonly changes: readonly EventLine[];
+  /** The values that the failure is about, apart from the names of nodes. */
+  readonly values: TraceSubjects;
   readonly repeats: ReadonlyMap<EventLine, FoldedRepeats>;
   readonly maxHeight: number;
   measureHeight(line: EventLine): number;
@@ -41,22 +48,27 @@ const lengths = {
   maxSkipped: 1,
   /** Added for each line of the same shape that has been taken, since protocols repeat themselves. */
   repetition: 0.75,
+  /** Added for an event on a node that no witness involves, such as another follower that got the same broadcast. */
+  bystander: 3,
   lead: 1.5,
   earlierLead: 0.25,
   /** A line that is further away is left out even if there is room. */
   max: 8,
 };
 
+/** The `changes` stop at this many lines in all, or at this multiple of the height to aim for. */
+const changeLimits = { lines: 14, height: 1.3 };
+
 /** Returns the lines to show, in order. */
 export function sliceTrace(request: SliceRequest): EventLine[] {
-  const { lines, witnesses, leads, measureHeight } = request;
+  const { trace, lines, witnesses, leads, maxHeight, measureHeight } = request;
   const graph = new DependencyGraph(request);
   const distances = new Map<EventLine, number>();
   const taken = new Set<EventLine>();
   const shapeCounts = new Map<string, number>();
-  let room = request.maxHeight;
+  let room = maxHeight;
   const offer = (line: EventLine, distance: number) => {
-    if (!taken.has(line) && !graph.isIdle(line))
+    if (!taken.has(line) && !graph.isIdle(line) && !isInFlightBetweenNodes(line, trace))
       distances.set(line, Math.min(distance, distances.get(line) ?? distance));
   };
   const take = (line: EventLine, distance: number) => {
@@ -70,8 +82,14 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
   for (const line of witnesses) take(line, 0);
   const last = lines.findLast((line) => witnesses.has(line));
   for (const witness of witnesses) {
-    // The run ended with this handler, so what it sent is still in flight.
-    const sent = graph.listChildren(witness).filter(({ row }) => row.kind === "send");
+    // The run ended with this handler, so what it sent is still in flight. That may be the violation, unless it is just more
+    // traffic between the nodes.
+    const sent = graph
+      .listChildren(witness)
+      .filter(({ row }) => row.kind === "send")
+      .filter(
+        (line) => !isInFlightBetweenNodes(line, trace) || containsSubject(line.row.payload, request.values),
+      );
     const best = findMostRelevant(sent.toReversed(), request.topics);
     if (best && !taken.has(best) && witness === last) take(best, lengths.related);
     // A message or a timer makes no sense without the event that produced it.
@@ -83,13 +101,29 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
   }
   // A wrong message often comes from a timer, and only reveals how the node handled its last input.
   const input = last && graph.findLastChangingInput(last);
-  if (input && !taken.has(input)) take(input, lengths.related);
+  // In a cluster, that input may as well belong to another transaction.
+  const isAboutValues = (line: EventLine) =>
+    request.memory.listPlaces(line, request.values).length > 0 ||
+    [...request.values].some((value) => request.topics.listMentions(value).includes(line));
+  const isUnrelated = input && trace.nodes.size > 1 && isAboutValues(last) && !isAboutValues(input);
+  if (input && !isUnrelated && !taken.has(input)) take(input, lengths.related);
   for (const line of request.milestones) if (!taken.has(line)) take(line, lengths.lead);
+  for (const line of request.changes) {
+    const height = maxHeight - room + measureHeight(line);
+    const fits = taken.size < changeLimits.lines && height <= changeLimits.height * maxHeight;
+    if (fits && !taken.has(line)) take(line, lengths.lead);
+  }
+  const involved = new Set([...witnesses].flatMap(({ row }) => [row.actor, row.peer]));
+  const isBystander = (actor: string) =>
+    trace.nodes.size > 1 && trace.nodes.has(actor) && !involved.has(actor);
   while (room > 0) {
     let closest: EventLine | undefined;
     let minCost = lengths.max;
     for (const [line, distance] of distances) {
-      const cost = distance + lengths.repetition * (shapeCounts.get(graph.getShape(line)) ?? 0);
+      const cost =
+        distance +
+        lengths.repetition * (shapeCounts.get(graph.getShape(line)) ?? 0) +
+        lengths.bystander * Number(isBystander(line.row.actor));
       if (cost < minCost) {
         closest = line;
         minCost = cost;

@@ -5,6 +5,7 @@ import { describeFaults, type FaultDescription } from "./fault-text.ts";
 import { describeFaultsInForce } from "./faults-in-force.ts";
 import { type FoldedLines, foldRepeats } from "./fold-repeats.ts";
 import { formatValue } from "./format-value.ts";
+import { findFaultLines } from "./key-faults.ts";
 import { type LayoutInput, TraceLayout } from "./layout.ts";
 import { LineTopics } from "./line-topics.ts";
 import { buildLines, type EventLine } from "./lines.ts";
@@ -13,6 +14,7 @@ import { findMilestones } from "./milestones.ts";
 import { findRestore } from "./restores.ts";
 import { describeSetup } from "./setup.ts";
 import { StateSlice } from "./state-slice.ts";
+import { findStuckState } from "./stuck-state.ts";
 import type { Trace } from "./trace.ts";
 import {
   type AnyOperation,
@@ -69,7 +71,8 @@ const minSilenceMs = 20;
  *
  * A short run is shown whole, because any selection may omit the cause. For a longer one, it starts from the witnesses:
  * the event at which the check failed, the events and operations that the failure lists,
- * and one event for each subject. From there it follows causes back until there is no more room.
+ * and one event for each subject. It adds the faults, the writes and deletions of the subjects' records, and the last
+ * changes to the state that went wrong or got stuck. From there it follows causes back until there is no more room.
  *
  * @example
  * const trace = new Trace({ states: true });
@@ -89,26 +92,35 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     ({ row }) => row.kind !== "timer" || trace.nodes.size === 0 || trace.nodes.has(row.actor),
   );
   const topics = new LineTopics(events, [...names]);
+  const memory = new MemoryChanges(trace);
+  const isStall = anomaly?.rule.class === "progress" && getViolatingRow(trace)?.kind !== "message";
+  const stuck = isStall && trace.nodes.size > 1 ? findStuckState(trace, events, memory) : undefined;
   const witnesses = findWitnesses(trace, events, topics, {
     subjects: [...subjects, ...about],
     earlier,
     operations,
     citations: anomaly?.citations ?? [],
     causeRows,
+    stuckNodes: stuck?.nodes ?? [],
   });
+  const stuckLines = stuck?.lines ?? [];
+  const faultLines = findFaultLines(trace, events, faults, witnesses);
   // Nothing after the last witness can have caused it, but a message that it sent may be the violation.
   const lastRow = Math.max(0, ...[...witnesses].map(({ row }) => row.number));
   const past = events.filter(
-    ({ row }) => row.number <= lastRow || (row.kind === "send" && row.cause === lastRow),
+    (line) =>
+      line.row.number <= lastRow ||
+      (line.row.kind === "send" && line.row.cause === lastRow) ||
+      faultLines.includes(line),
   );
   const isPinned = (line: EventLine) =>
-    witnesses.has(line) || (faultRows.has(line.row.number) && line.row.kind !== "lost");
-  const memory = new MemoryChanges(trace);
+    witnesses.has(line) ||
+    stuckLines.includes(line) ||
+    (faultRows.has(line.row.number) && (line.row.kind !== "lost" || faultLines.includes(line)));
   const isWhole = all.length <= Math.min(maxWholeEvents, 2 * maxHeight);
   const { lines, repeats }: FoldedLines = isWhole
     ? { lines: all, repeats: new Map() }
     : foldRepeats(past, trace.nodes, isPinned, (line) => memory.hasChanged(line));
-  const isStall = anomaly?.rule.class === "progress" && getViolatingRow(trace)?.kind !== "message";
   // In a cluster, every heartbeat resets a timer.
   const showsTimers =
     trace.nodes.size === 1 && (isStall || lines.slice(-3).some(({ row }) => row.kind === "timer"));
@@ -128,8 +140,21 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   const isShort =
     isWhole ||
     (lines.length <= maxHeight && lines.reduce((sum, line) => sum + measureHeight(line), 0) <= 2 * maxHeight);
-  const milestones = isShort ? [] : findMilestones({ ...run, isStall, state, restore });
-  const shown = isShort ? lines : sliceTrace({ ...run, topics, leads, milestones, maxHeight, measureHeight });
+  const actors = new Set([...trace.nodes, ...events.map(({ row }) => row.actor)]);
+  const values = new Set([...names].filter((name) => !actors.has(name)));
+  const search = {
+    ...run,
+    isStall,
+    state,
+    restore,
+    subjects: [...subjects, ...about],
+    values,
+    faultLines,
+    stuckLines,
+  };
+  const shown = isShort
+    ? lines
+    : sliceTrace({ ...run, ...findMilestones(search), topics, leads, values, maxHeight, measureHeight });
   const absent = subjects.filter((subject) => topics.listMentions(subject).length === 0);
   const opening = listOpeningRemarks({ ...run, all, shown, absent, showsTimers }, options);
   const isSilent = trace.endMs > (all.at(-1)?.row.ms ?? 0) + minSilenceMs;

@@ -7,7 +7,7 @@ import type { Trace } from "./trace.ts";
 import { containsSubject, isContainer, shortenValue, type TraceSubjects } from "./truncate.ts";
 
 /** A value in memory that differs between two states. Undefined stands for one that doesn't exist. */
-interface Difference {
+export interface Difference {
   /** The steps from the node to the value, each of the form ".field" or "[key]". */
   readonly path: readonly string[];
   readonly before: unknown;
@@ -93,6 +93,11 @@ export class MemoryChanges {
     return formatChanges(changes, width, about, ({ path }) =>
       followed.some((other) => areNested(path, other)),
     );
+  }
+
+  /** Returns the values that an event changed. */
+  listDifferences({ row }: EventLine): readonly Difference[] {
+    return this.#list(row.number);
   }
 
   /** Returns the paths at which an event changed something. */

@@ -1,10 +1,13 @@
 /* Finds the events that put the nodes into the state in which they failed. No message links them to the failure. */
 import { type FoldedLines, getLineShape } from "./fold-repeats.ts";
+import { findLostWrites } from "./key-faults.ts";
 import type { EventLine } from "./lines.ts";
 import type { MemoryChanges } from "./memory-changes.ts";
+import { areNested } from "./memory-tree.ts";
+import { findRecordChanges, type RecordChanges } from "./record-history.ts";
 import type { RestoreAccount } from "./restores.ts";
 import type { StateSlice } from "./state-slice.ts";
-import type { Trace } from "./trace.ts";
+import type { Trace, TraceRow } from "./trace.ts";
 import { containsSubject, type TraceSubjects } from "./truncate.ts";
 import { getViolatingRow } from "./witnesses.ts";
 
@@ -18,14 +21,36 @@ export interface MilestoneSearch extends FoldedLines {
   readonly isStall: boolean;
   readonly state: StateSlice | undefined;
   readonly restore: RestoreAccount | undefined;
+  /** What the failure itself names, whereas `names` also has the contents of its operations. */
+  readonly subjects: readonly string[];
+  /** The `names` that aren't those of nodes or clients. */
+  readonly values: TraceSubjects;
+  readonly faultLines: readonly EventLine[];
+  readonly stuckLines: readonly EventLine[];
+}
+
+/** The result of {@link findMilestones}. */
+export interface Milestones {
+  /** The events that are shown regardless of the room. */
+  readonly milestones: readonly EventLine[];
+  /** Further changes of state, best first. */
+  readonly changes: readonly EventLine[];
 }
 
 /** The most milestones of each kind. */
-const limits = { restarts: 2, inputs: 5, minInputs: 3, inputsOfOneType: 3, updates: 3 };
+const limits = {
+  restarts: 2,
+  inputs: 5,
+  minInputs: 3,
+  inputsOfOneType: 3,
+  updates: 3,
+  records: 3,
+  lostWrites: 2,
+};
 
-/** Returns the restarts and the changes of state that the witnesses depend on. */
-export function findMilestones(search: MilestoneSearch): EventLine[] {
-  const { trace, lines, state, restore } = search;
+/** Returns the faults, the restarts and the changes of state that the witnesses depend on. */
+export function findMilestones(search: MilestoneSearch): Milestones {
+  const { trace, lines, state, restore, faultLines, stuckLines, values } = search;
   const unfolded = new Set(lines);
   const changes = [
     ...(state?.listChanges() ?? []),
@@ -34,12 +59,67 @@ export function findMilestones(search: MilestoneSearch): EventLine[] {
   ].filter((line): line is EventLine => line !== undefined && unfolded.has(line));
   // The latest inputs are only a guess at what matters, so they make room for the changes that are known to.
   const inputCount = Math.max(limits.minInputs, limits.inputs - Math.ceil(changes.length / 2));
-  return [
+  const { decisive, others } = findRecords(search);
+  const lostWrites = findLostWrites(trace, lines, faultLines, values);
+  const previous = findPreviousChange(search);
+  // The handler that completes a quorum is no more to blame than the one before it.
+  const isQuorum = state && search.memory.listSetsJoinedBy(state.handler, state.handler.row.peer).length > 0;
+  const milestones = [
+    ...[...faultLines, ...stuckLines].filter((line) => unfolded.has(line)),
+    ...lostWrites.slice(0, limits.lostWrites),
+    // On a single node, the other rules have already followed the subjects.
+    ...decisive.slice(0, trace.nodes.size === 1 ? 1 : limits.records),
+    ...findUnsyncedWrite(search),
+    ...(isQuorum ? previous : []),
     ...findRestarts(search),
     ...changes,
     ...findRestartAmong(changes, search),
     ...(trace.nodes.size === 1 ? findInputs(search, inputCount) : findUpdates(search)),
   ];
+  return { milestones, changes: [...previous, ...decisive, ...lostWrites, ...others] };
+}
+
+function findRecords({ trace, lines, values, subjects, witnesses }: MilestoneSearch): RecordChanges {
+  const named = subjects.filter((subject) => trace.nodes.has(subject));
+  const seenAt = [...witnesses].flatMap(({ row: { actor, peer = actor } }) => [actor, peer]);
+  const suspects = new Set(named.length > 0 ? named : seenAt);
+  const own = new Set(subjects.filter((name) => values.has(name)));
+  if (own.size > 0) return findRecordChanges(lines, own, suspects);
+  // The keys and values of the failure's operations are only a guess at what it is about.
+  const { decisive, others } = findRecordChanges(lines, values, suspects);
+  return { decisive: [], others: [...decisive, ...others] };
+}
+
+/** Finds the last write of the node that gave the wrong answer, if it hadn't been synced by then. */
+function findUnsyncedWrite({ lines, state }: MilestoneSearch): EventLine[] {
+  const usesDisk = ({ kind }: TraceRow) => kind === "write" || kind === "sync";
+  const last = lines.findLast(
+    ({ number, row, effects }) =>
+      row.actor === state?.handler.row.actor &&
+      number < state.handler.number &&
+      (row.kind === "crash" || effects.some(usesDisk)),
+  );
+  return last?.effects.findLast(usesDisk)?.kind === "write" ? [last] : [];
+}
+
+/**
+ * A handler in a cluster often completes what earlier messages began, as the last vote of an election does. This finds the
+ * last event that changed any of the same values, and the handler that sent its message.
+ */
+function findPreviousChange({ trace, lines, memory, state }: MilestoneSearch): EventLine[] {
+  if (!state || trace.nodes.size === 1) return [];
+  const { handler } = state;
+  const paths = memory.listPaths(handler);
+  const previous = lines.findLast(
+    (line) =>
+      line.number < handler.number &&
+      line.row.actor === handler.row.actor &&
+      memory.listPaths(line).some((path) => paths.some((other) => areNested(path, other))),
+  );
+  if (!previous) return [];
+  const { kind, cause } = previous.row;
+  const sender = kind === "message" && cause >= 0 ? trace.row(cause).cause : -1;
+  return [previous, ...lines.filter(({ row }) => row.number === sender)];
 }
 
 /** Finds the restart that separates some of the changes to a node's state from the handler that read it. */

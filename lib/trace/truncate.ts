@@ -172,7 +172,8 @@ export function writeMentions(change: DiskWrite, about: TraceSubjects): boolean 
   );
 }
 
-function listKeys(change: DiskWrite): string[] {
+/** Returns the keys of the records that a write sets or deletes. */
+export function listKeys(change: DiskWrite): string[] {
   if (change.write === "set") return Object.keys(change.records);
   return change.write === "delete" ? [...change.records, ...Object.keys(change.set)] : [];
 }

@@ -16,6 +16,8 @@ export interface FailureEvidence {
   readonly operations: readonly AnyOperation[];
   readonly citations: readonly MessageCitation[];
   readonly causeRows: readonly number[];
+  /** The nodes that seem to be stuck, if the failure is a stall. */
+  readonly stuckNodes: readonly string[];
 }
 
 const eventKinds: ReadonlySet<RowKind> = new Set(["start", "restart", "crash", "message", "timer"]);
@@ -31,6 +33,14 @@ function findEventRows(trace: Trace, events: readonly number[]): number[] {
 export function getViolatingRow(trace: Trace): TraceRow | undefined {
   const last = trace.length > 0 ? trace.row(trace.length - 1) : undefined;
   return last?.kind === "violation" && last.cause >= 0 ? trace.row(last.cause) : undefined;
+}
+
+/** Reports whether a line is a message from one node under test to another, which hadn't arrived when the run ended. */
+export function isInFlightBetweenNodes(
+  { row: { kind, actor, peer = actor } }: EventLine,
+  { nodes }: Trace,
+): boolean {
+  return kind === "send" && peer !== actor && nodes.has(actor) && nodes.has(peer);
 }
 
 /** Returns the strings in the operations, which are their keys and values. */
@@ -120,7 +130,7 @@ export function findWitnesses(
   trace: Trace,
   lines: readonly EventLine[],
   topics: LineTopics,
-  { subjects, earlier, operations, citations, causeRows }: FailureEvidence,
+  { subjects, earlier, operations, citations, causeRows, stuckNodes }: FailureEvidence,
 ): Set<EventLine> {
   const last = trace.length > 0 ? trace.row(trace.length - 1) : undefined;
   const rows = new Set([...findEventRows(trace, earlier), getViolatingRow(trace)?.number]);
@@ -134,11 +144,13 @@ export function findWitnesses(
     // A test stops at the event after which its check fails. A simulation is stuck or has ended badly, and the node that
     // is at fault may have been silent for a long time.
     const named = subjects.filter((subject) => trace.nodes.has(subject));
+    const watched = [named, stuckNodes].find(({ length }) => length > 0) ?? [...trace.nodes];
+    const arrived = lines.filter((line) => !isInFlightBetweenNodes(line, trace));
     const ends =
       last?.kind === "violation"
-        ? (named.length > 0 ? named : [...trace.nodes])
-            .map((node) => lines.findLast(({ row }) => row.actor === node && row.kind !== "lost"))
-            .concat(findMostRelevant(lines, topics))
+        ? watched
+            .map((node) => arrived.findLast(({ row }) => row.actor === node && row.kind !== "lost"))
+            .concat(findMostRelevant(arrived, topics))
         : [lines.findLast(({ row }) => row.kind !== "send" || row.peer === row.actor)];
     for (const line of ends) if (line) witnesses.add(line);
   }
