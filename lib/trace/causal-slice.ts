@@ -22,7 +22,9 @@ export interface SliceRequest {
   readonly witnesses: ReadonlySet<EventLine>;
   /** Lines that probably matter although nothing points to them, such as faults. Later ones are closer. */
   readonly leads: readonly EventLine[];
-  /** The faults, and the lines that put the nodes into their state, which are also taken regardless of the room. */
+  /** The lines of the faults, which are also taken regardless of the room. */
+  readonly faultLines: readonly EventLine[];
+  /** The lines that put the nodes into their state, best first. They are taken regardless of their height. */
   readonly milestones: readonly EventLine[];
   /** Further changes to that state, best first. They come before any causes, and may take a little more than the room. */
   readonly changes: readonly EventLine[];
@@ -56,8 +58,10 @@ const lengths = {
   max: 8,
 };
 
-/** The `changes` stop at this many lines in all, or at this multiple of the height to aim for. */
-const changeLimits = { lines: 14, height: 1.3 };
+/** The number of events that the run's diagram has room for. Only the witnesses, their causes and the faults may exceed it. */
+const maxLines = 14;
+/** The multiple of the height to aim for at which the `changes` stop. */
+const maxChangesHeight = 1.3;
 
 /** Returns the lines to show, in order. */
 export function sliceTrace(request: SliceRequest): EventLine[] {
@@ -107,10 +111,12 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
     [...request.values].some((value) => request.topics.listMentions(value).includes(line));
   const isUnrelated = input && trace.nodes.size > 1 && isAboutValues(last) && !isAboutValues(input);
   if (input && !isUnrelated && !taken.has(input)) take(input, lengths.related);
-  for (const line of request.milestones) if (!taken.has(line)) take(line, lengths.lead);
+  for (const line of request.faultLines) if (!taken.has(line)) take(line, lengths.lead);
+  for (const line of request.milestones)
+    if (taken.size < maxLines && !taken.has(line)) take(line, lengths.lead);
   for (const line of request.changes) {
     const height = maxHeight - room + measureHeight(line);
-    const fits = taken.size < changeLimits.lines && height <= changeLimits.height * maxHeight;
+    const fits = taken.size < maxLines && height <= maxChangesHeight * maxHeight;
     if (fits && !taken.has(line)) take(line, lengths.lead);
   }
   const involved = new Set([...witnesses].flatMap(({ row }) => [row.actor, row.peer]));

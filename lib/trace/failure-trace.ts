@@ -149,12 +149,12 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     restore,
     subjects: [...subjects, ...about],
     values,
-    faultLines,
+    faultLines: faultLines.filter((line) => unfolded.has(line)),
     stuckLines,
   };
   const shown = isShort
     ? lines
-    : sliceTrace({ ...run, ...findMilestones(search), topics, leads, values, maxHeight, measureHeight });
+    : sliceTrace({ ...search, ...findMilestones(search), topics, leads, maxHeight, measureHeight });
   const absent = subjects.filter((subject) => topics.listMentions(subject).length === 0);
   const opening = listOpeningRemarks({ ...run, all, shown, absent, showsTimers }, options);
   const isSilent = trace.endMs > (all.at(-1)?.row.ms ?? 0) + minSilenceMs;

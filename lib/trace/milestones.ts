@@ -31,7 +31,7 @@ export interface MilestoneSearch extends FoldedLines {
 
 /** The result of {@link findMilestones}. */
 export interface Milestones {
-  /** The events that are shown regardless of the room. */
+  /** The events that are shown regardless of their height, best first. */
   readonly milestones: readonly EventLine[];
   /** Further changes of state, best first. */
   readonly changes: readonly EventLine[];
@@ -48,7 +48,7 @@ const limits = {
   lostWrites: 2,
 };
 
-/** Returns the faults, the restarts and the changes of state that the witnesses depend on. */
+/** Returns the restarts and the changes of state that the witnesses depend on. */
 export function findMilestones(search: MilestoneSearch): Milestones {
   const { trace, lines, state, restore, faultLines, stuckLines, values } = search;
   const unfolded = new Set(lines);
@@ -65,7 +65,7 @@ export function findMilestones(search: MilestoneSearch): Milestones {
   // The handler that completes a quorum is no more to blame than the one before it.
   const isQuorum = state && search.memory.listSetsJoinedBy(state.handler, state.handler.row.peer).length > 0;
   const milestones = [
-    ...[...faultLines, ...stuckLines].filter((line) => unfolded.has(line)),
+    ...stuckLines.filter((line) => unfolded.has(line)),
     ...lostWrites.slice(0, limits.lostWrites),
     // On a single node, the other rules have already followed the subjects.
     ...decisive.slice(0, trace.nodes.size === 1 ? 1 : limits.records),
