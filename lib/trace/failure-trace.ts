@@ -94,7 +94,7 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   const topics = new LineTopics(events, [...names]);
   const memory = new MemoryChanges(trace);
   const isStall = anomaly?.rule.class === "progress" && getViolatingRow(trace)?.kind !== "message";
-  const stuck = isStall && trace.nodes.size > 1 ? findStuckState(trace, events, memory) : undefined;
+  const stuck = isStall ? findStuckState(trace, events, memory, [...subjects, ...about]) : undefined;
   const witnesses = findWitnesses(trace, events, topics, {
     subjects: [...subjects, ...about],
     earlier,

@@ -144,6 +144,15 @@ test("a stall shows the last change to the entry of the peer that fell behind, a
   expect(trace.explain("stall")).toMatch(/StaleAck +matchIndex.n2: 0 → 7.*Reject index = 1\b/s);
 });
 
+test("a stall that names a peer shows the last change to its entry, even if nothing else has moved on", () => {
+  const trace = new ClusterTrace();
+  trace.deliver("n3", "n1", { type: "Ack" }, { memory: { matchIndex: { n2: 0, n3: 0 } } });
+  trace.deliver("n2", "n1", { type: "StaleAck" }, { memory: { matchIndex: { n2: 7, n3: 0 } } });
+  trace.deliver("n2", "n1", { type: "Reject" });
+  trace.addRoutine();
+  expect(trace.explain("stall", ["n2"])).toContain("StaleAck");
+});
+
 test("a stall shows the write of a record that stayed as it was while later ones moved on", () => {
   const trace = new ClusterTrace();
   trace.deliver("n1", "n2", { type: "Prepare" }, { write: set("transaction/t0", "prepared") });

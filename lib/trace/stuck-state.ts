@@ -1,6 +1,6 @@
 /*
- * Finds where a cluster got stuck. The end of a stalled run is mostly the healthy nodes' routine, and its cause may be
- * thousands of events earlier. But what is stuck stands out, because it has stopped changing while its like go on.
+ * Finds where a run got stuck. The end of a stalled run is mostly the healthy nodes' routine, and its cause may be
+ * thousands of events earlier. But what is stuck stands out, because it has stopped changing while similar values go on.
  */
 import type { DiskWrite } from "#lib/sim";
 import { getLineShape } from "./fold-repeats.ts";
@@ -40,15 +40,35 @@ interface Family {
 const minLag = 3;
 /** A message that has had no effect this many times is being retried in vain. */
 const minRetries = 3;
+const maxNamedPeers = 2;
 
 /**
- * Finds the last change to the values that are furthest behind, and the first futile messages that followed it.
+ * Finds the last change to what is known about each peer among the `subjects`, and to the values that are furthest behind.
+ * It adds the first futile messages that followed.
  */
-export function findStuckState(trace: Trace, lines: readonly EventLine[], memory: MemoryChanges): StuckState {
-  const families = [...listMemoryFamilies(trace, lines, memory), listRecordFamilies(lines)];
-  const values = families.flatMap((kind) => findFurthestBehind(kind) ?? []);
-  const retries = values[0] ? findFirstRetries(values[0], trace, lines, memory) : [];
+export function findStuckState(
+  trace: Trace,
+  lines: readonly EventLine[],
+  memory: MemoryChanges,
+  subjects: readonly string[],
+): StuckState {
+  const isCluster = trace.nodes.size > 1;
+  const peers = isCluster ? trace.nodes : new Set(lines.flatMap(({ row }) => row.peer ?? []));
+  const [byPeer = [], ...others] = listMemoryFamilies(peers, lines, memory);
+  const named = subjects.flatMap((node) => findLastChange(byPeer, node) ?? []).slice(0, maxNamedPeers);
+  // A test that plays a node's peers decides which of them fall behind, so that is no sign of a bug.
+  const families = isCluster ? [byPeer, ...others, listRecordFamilies(lines)] : [];
+  const values = [...named, ...families.flatMap((kind) => findFurthestBehind(kind) ?? [])];
+  const retries = values[0] ? findFirstRetries(values[0], trace.nodes, lines, memory) : [];
   return { lines: [...values.map(({ line }) => line), ...retries], nodes: values.map(({ node }) => node) };
+}
+
+/** Finds the last change that another node made to any entry for `node`. */
+function findLastChange(families: readonly Family[], node: string): StuckValue | undefined {
+  return families
+    .flatMap(({ members }) => members.get(node) ?? [])
+    .filter(({ line }) => line.row.actor !== node)
+    .sort((a, b) => b.line.number - a.line.number)[0];
 }
 
 function getFamily(families: Map<string, Family>, name: string): Family {
@@ -61,7 +81,11 @@ function getFamily(families: Map<string, Family>, name: string): Family {
  * Returns the families of three kinds: the entries for peers, such as a leader's `matchIndex` of each follower; the entries
  * of a table, which count as changed when they are removed; and one numeric field on every node.
  */
-function listMemoryFamilies(trace: Trace, lines: readonly EventLine[], memory: MemoryChanges): Family[][] {
+function listMemoryFamilies(
+  peers: ReadonlySet<string>,
+  lines: readonly EventLine[],
+  memory: MemoryChanges,
+): Family[][] {
   const byPeer = new Map<string, Family>();
   const byNode = new Map<string, Family>();
   const byKey = new Map<string, Family>();
@@ -71,13 +95,13 @@ function listMemoryFamilies(trace: Trace, lines: readonly EventLine[], memory: M
     const { actor, kind } = line.row;
     for (const { path, before, after, isMembership } of memory.listDifferences(line)) {
       const keyIndex = path.findIndex(
-        (step, i) => i > 0 && (step.startsWith("[") || trace.nodes.has(toName(step))),
+        (step, i) => i > 0 && (step.startsWith("[") || peers.has(toName(step))),
       );
       const key = toName(path[keyIndex] ?? "");
       if (keyIndex < 0) {
         if (typeof after === "number" && kind !== "restart")
           addChange(getFamily(byNode, path.join("")), line, actor);
-      } else if (trace.nodes.has(key)) {
+      } else if (peers.has(key)) {
         if (after !== undefined)
           addChange(getFamily(byPeer, actor + path.with(keyIndex, "[]").join("")), line, key);
       } else {
@@ -118,14 +142,14 @@ function listRecordFamilies(lines: readonly EventLine[]): Family[] {
 /** Returns the first occurrences of up to two messages, to or from a stuck node, that keep arriving and never change anything. */
 function findFirstRetries(
   { line: start, node }: StuckValue,
-  trace: Trace,
+  nodes: ReadonlySet<string>,
   lines: readonly EventLine[],
   memory: MemoryChanges,
 ): EventLine[] {
   const series = new Map<string, EventLine[]>();
   for (const line of lines) {
     const { kind, actor, peer = actor } = line.row;
-    const isRelevant = trace.nodes.has(actor) && trace.nodes.has(peer) && (actor === node || peer === node);
+    const isRelevant = nodes.has(actor) && (peer === node || (actor === node && nodes.has(peer)));
     if (kind !== "message" || line.number <= start.number || !isRelevant) continue;
     const key = line.who + getLineShape(line);
     const futile = series.get(key) ?? [];
