@@ -86,14 +86,8 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
   for (const line of witnesses) take(line, 0);
   const last = lines.findLast((line) => witnesses.has(line));
   for (const witness of witnesses) {
-    // The run ended with this handler, so what it sent is still in flight. That may be the violation, unless it is just more
-    // traffic between the nodes.
-    const sent = graph
-      .listChildren(witness)
-      .filter(({ row }) => row.kind === "send")
-      .filter(
-        (line) => !isInFlightBetweenNodes(line, trace) || containsSubject(line.row.payload, request.values),
-      );
+    // The run ended with this handler, so what it sent is still in flight.
+    const sent = graph.listChildren(witness).filter((line) => mayBeViolation(line, request));
     const best = findMostRelevant(sent.toReversed(), request.topics);
     if (best && !taken.has(best) && witness === last) take(best, lengths.related);
     // A message or a timer makes no sense without the event that produced it.
@@ -105,12 +99,7 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
   }
   // A wrong message often comes from a timer, and only reveals how the node handled its last input.
   const input = last && graph.findLastChangingInput(last);
-  // In a cluster, that input may as well belong to another transaction.
-  const isAboutValues = (line: EventLine) =>
-    request.memory.listPlaces(line, request.values).length > 0 ||
-    [...request.values].some((value) => request.topics.listMentions(value).includes(line));
-  const isUnrelated = input && trace.nodes.size > 1 && isAboutValues(last) && !isAboutValues(input);
-  if (input && !isUnrelated && !taken.has(input)) take(input, lengths.related);
+  if (input && !isUnrelated(input, last, request) && !taken.has(input)) take(input, lengths.related);
   for (const line of request.faultLines) if (!taken.has(line)) take(line, lengths.lead);
   for (const line of request.milestones)
     if (taken.size < maxLines && !taken.has(line)) take(line, lengths.lead);
@@ -139,6 +128,24 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
     take(closest, distances.get(closest) as number);
   }
   return lines.filter((line) => taken.has(line));
+}
+
+/** Reports whether a line is a message in flight that is more than routine traffic between the nodes. */
+function mayBeViolation(line: EventLine, { trace, values }: SliceRequest): boolean {
+  const { kind, payload } = line.row;
+  return kind === "send" && (!isInFlightBetweenNodes(line, trace) || containsSubject(payload, values));
+}
+
+/** In a cluster, a node's last input may as well belong to another transaction than the witness does. */
+function isUnrelated(
+  input: EventLine,
+  witness: EventLine,
+  { trace, memory, topics, values }: SliceRequest,
+): boolean {
+  const isAboutValues = (line: EventLine) =>
+    memory.listPlaces(line, values).length > 0 ||
+    [...values].some((value) => topics.listMentions(value).includes(line));
+  return trace.nodes.size > 1 && isAboutValues(witness) && !isAboutValues(input);
 }
 
 class DependencyGraph {

@@ -1,20 +1,20 @@
 import type { InjectedFault } from "#lib/nemesis";
 import type { Failure } from "#lib/sim";
-import { sliceTrace } from "./causal-slice.ts";
+import { type SliceRequest, sliceTrace } from "./causal-slice.ts";
 import { describeFaults, type FaultDescription } from "./fault-text.ts";
 import { describeFaultsInForce } from "./faults-in-force.ts";
 import { type FoldedLines, foldRepeats } from "./fold-repeats.ts";
 import { formatValue } from "./format-value.ts";
-import { findFaultLines } from "./key-faults.ts";
+import { findFaultLines } from "./key-events/key-faults.ts";
+import { findStuckState } from "./key-events/stuck-state.ts";
 import { type LayoutInput, TraceLayout } from "./layout.ts";
 import { LineTopics } from "./line-topics.ts";
 import { buildLines, type EventLine } from "./lines.ts";
 import { MemoryChanges } from "./memory-changes.ts";
-import { findMilestones } from "./milestones.ts";
+import { findMilestones, type MilestoneSearch } from "./milestones.ts";
 import { findRestore } from "./restores.ts";
 import { describeSetup } from "./setup.ts";
 import { StateSlice } from "./state-slice.ts";
-import { findStuckState } from "./stuck-state.ts";
 import type { Trace } from "./trace.ts";
 import {
   type AnyOperation,
@@ -82,8 +82,9 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   const { failure = {}, injectedFaults = [], causeRows = [], maxHeight = defaultMaxHeight } = options;
   const { anomaly, about = [], earlier = [] } = failure;
   const subjects = [...new Set(anomaly?.subjects)].filter((subject) => subject !== "");
+  const named = [...subjects, ...about];
   const operations = options.history?.operations.filter(({ id }) => failure.operations?.includes(id)) ?? [];
-  const names = new Set([...subjects, ...about, ...listOperationTopics(operations)]);
+  const names = new Set([...named, ...listOperationTopics(operations)]);
   const faults = describeFaults(trace, injectedFaults, names);
   const faultRows = new Set(faults.flatMap(({ rows }) => rows));
   const all = describeFaultLines(buildLines(trace), faults);
@@ -94,9 +95,9 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   const topics = new LineTopics(events, [...names]);
   const memory = new MemoryChanges(trace);
   const isStall = anomaly?.rule.class === "progress" && getViolatingRow(trace)?.kind !== "message";
-  const stuck = isStall ? findStuckState(trace, events, memory, [...subjects, ...about]) : undefined;
+  const stuck = isStall ? findStuckState(trace, events, memory, named) : undefined;
   const witnesses = findWitnesses(trace, events, topics, {
-    subjects: [...subjects, ...about],
+    subjects: named,
     earlier,
     operations,
     citations: anomaly?.citations ?? [],
@@ -105,14 +106,7 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   });
   const stuckLines = stuck?.lines ?? [];
   const faultLines = findFaultLines(trace, events, faults, witnesses);
-  // Nothing after the last witness can have caused it, but a message that it sent may be the violation.
-  const lastRow = Math.max(0, ...[...witnesses].map(({ row }) => row.number));
-  const past = events.filter(
-    (line) =>
-      line.row.number <= lastRow ||
-      (line.row.kind === "send" && line.row.cause === lastRow) ||
-      faultLines.includes(line),
-  );
+  const past = dropAftermath(events, witnesses, faultLines);
   const isPinned = (line: EventLine) =>
     witnesses.has(line) ||
     stuckLines.includes(line) ||
@@ -133,28 +127,12 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   if (state?.loss) marks.set(state.loss.line, state.loss.note);
   const layout = new TraceLayout({ ...run, subjects, faults, showsTimers, state, marks });
   const measureHeight = (line: EventLine) => layout.measureHeight(line);
-  const unfolded = new Set(lines);
-  const leads = findLeads(past, topics, [...subjects, ...about], witnesses, faultRows).filter((line) =>
-    unfolded.has(line),
-  );
+  const leads = findLeads(past, topics, named, witnesses, faultRows);
   const isShort =
     isWhole ||
     (lines.length <= maxHeight && lines.reduce((sum, line) => sum + measureHeight(line), 0) <= 2 * maxHeight);
-  const actors = new Set([...trace.nodes, ...events.map(({ row }) => row.actor)]);
-  const values = new Set([...names].filter((name) => !actors.has(name)));
-  const search = {
-    ...run,
-    isStall,
-    state,
-    restore,
-    subjects: [...subjects, ...about],
-    values,
-    faultLines: faultLines.filter((line) => unfolded.has(line)),
-    stuckLines,
-  };
-  const shown = isShort
-    ? lines
-    : sliceTrace({ ...search, ...findMilestones(search), topics, leads, maxHeight, measureHeight });
+  const search = { ...run, isStall, state, restore, subjects: named, faultLines, stuckLines };
+  const shown = isShort ? lines : selectLines(search, { topics, leads, maxHeight, measureHeight });
   const absent = subjects.filter((subject) => topics.listMentions(subject).length === 0);
   const opening = listOpeningRemarks({ ...run, all, shown, absent, showsTimers }, options);
   const isSilent = trace.endMs > (all.at(-1)?.row.ms ?? 0) + minSilenceMs;
@@ -164,6 +142,31 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     lines: [...formatRemarks(opening), ...layout.format(shown), ...formatRemarks([silence])],
     events: shown.map(({ number }) => number),
   };
+}
+
+/** Nothing after the last witness can have caused it, but a message that it sent may be the violation. Faults stay too. */
+function dropAftermath(
+  lines: readonly EventLine[],
+  witnesses: ReadonlySet<EventLine>,
+  faultLines: readonly EventLine[],
+): EventLine[] {
+  const lastRow = Math.max(0, ...[...witnesses].map(({ row }) => row.number));
+  const isPast = ({ row }: EventLine) =>
+    row.number <= lastRow || (row.kind === "send" && row.cause === lastRow);
+  return lines.filter((line) => isPast(line) || faultLines.includes(line));
+}
+
+/** Selects the key events of a long run. A line that was folded into another is never among them. */
+function selectLines(
+  run: Omit<MilestoneSearch, "values">,
+  slice: Pick<SliceRequest, "topics" | "leads" | "maxHeight" | "measureHeight">,
+): EventLine[] {
+  const unfolded = new Set(run.lines);
+  const dropFolded = (lines: readonly EventLine[]) => lines.filter((line) => unfolded.has(line));
+  const actors = new Set([...run.trace.nodes, ...run.lines.map(({ row }) => row.actor)]);
+  const values = new Set([...run.names].filter((name) => !actors.has(name)));
+  const search = { ...run, values, faultLines: dropFolded(run.faultLines) };
+  return sliceTrace({ ...search, ...slice, ...findMilestones(search), leads: dropFolded(slice.leads) });
 }
 
 /** The lines that were selected from a run. */

@@ -47,6 +47,7 @@
 // Learners' solutions may import it from here.
 export { pluralize } from "#lib/text";
 export { formatComponentEvent, isRelayed } from "./component-text.ts";
+export { describeUnsyncedWrites } from "./crash-text.ts";
 export type { FailureTrace } from "./failure-trace.ts";
 export { buildFailureTrace, type FailureTraceOptions } from "./failure-trace.ts";
 export {

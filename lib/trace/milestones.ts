@@ -1,10 +1,10 @@
 /* Finds the events that put the nodes into the state in which they failed. No message links them to the failure. */
 import { type FoldedLines, getLineShape } from "./fold-repeats.ts";
-import { findLostWrites } from "./key-faults.ts";
+import { findLostWrites } from "./key-events/key-faults.ts";
+import { findRecordChanges, type RecordChanges } from "./key-events/record-history.ts";
 import type { EventLine } from "./lines.ts";
 import type { MemoryChanges } from "./memory-changes.ts";
 import { areNested } from "./memory-tree.ts";
-import { findRecordChanges, type RecordChanges } from "./record-history.ts";
 import type { RestoreAccount } from "./restores.ts";
 import type { StateSlice } from "./state-slice.ts";
 import type { Trace, TraceRow } from "./trace.ts";

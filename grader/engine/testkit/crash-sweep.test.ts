@@ -1,13 +1,12 @@
 import { expect, test } from "vitest";
 import { app, type Context, type DiskWrite, type Effect, type Node, type NodeId } from "#lib/sim";
-import { Trace } from "#lib/trace";
+import { describeUnsyncedWrites, Trace } from "#lib/trace";
 import { defineRules } from "../course/rules.ts";
 import { assertThat } from "./assert.ts";
 import { Choices } from "./choices.ts";
 import { setCheckInterceptor } from "./context/generated-tests.ts";
 import { planCrashes } from "./crash-points.ts";
 import { checkCrashSweep } from "./crash-sweep.ts";
-import { describeUnsyncedWrites } from "./crash-text.ts";
 import type { GeneratedCheck } from "./generated.ts";
 import type { NodeModel } from "./node-model.ts";
 import { RestartableHarness } from "./restartable-harness.ts";

@@ -3,12 +3,12 @@
  * thousands of events earlier. But what is stuck stands out, because it has stopped changing while similar values go on.
  */
 import type { DiskWrite } from "#lib/sim";
-import { getLineShape } from "./fold-repeats.ts";
-import type { EventLine } from "./lines.ts";
-import type { MemoryChanges } from "./memory-changes.ts";
-import { toName } from "./memory-tree.ts";
-import type { Trace } from "./trace.ts";
-import { listKeys } from "./truncate.ts";
+import { getLineShape } from "../fold-repeats.ts";
+import type { EventLine } from "../lines.ts";
+import type { MemoryChanges } from "../memory-changes.ts";
+import { toName } from "../memory-tree.ts";
+import type { Trace } from "../trace.ts";
+import { listKeys } from "../truncate.ts";
 
 /** The events that show where a run got stuck, and the nodes that they describe. */
 export interface StuckState {

@@ -1,7 +1,7 @@
 /* Finds the events that wrote or deleted what a failure is about, in any layout of the disk. */
 import type { DiskWrite } from "#lib/sim";
-import type { EventLine } from "./lines.ts";
-import { containsSubject, containsWord, type TraceSubjects } from "./truncate.ts";
+import type { EventLine } from "../lines.ts";
+import { containsSubject, containsWord, type TraceSubjects } from "../truncate.ts";
 
 /** The events that changed the records. Each list has the most telling first. */
 export interface RecordChanges {

@@ -1,10 +1,10 @@
 /* Finds the lines that show a run's faults. A fault that has survived shrinking is needed for the failure. */
 import type { DiskWrite } from "#lib/sim";
-import type { FaultDescription } from "./fault-text.ts";
-import { getLineShape } from "./fold-repeats.ts";
-import type { EventLine } from "./lines.ts";
-import type { Trace } from "./trace.ts";
-import { type TraceSubjects, writeMentions } from "./truncate.ts";
+import type { FaultDescription } from "../fault-text.ts";
+import { getLineShape } from "../fold-repeats.ts";
+import type { EventLine } from "../lines.ts";
+import type { Trace } from "../trace.ts";
+import { type TraceSubjects, writeMentions } from "../truncate.ts";
 
 const limits = {
   /** A run with more faults hasn't shrunk well, so most of them probably don't matter. */
