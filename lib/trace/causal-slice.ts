@@ -6,8 +6,10 @@
 import { type FoldedRepeats, getLineShape } from "./fold-repeats.ts";
 import type { LineTopics } from "./line-topics.ts";
 import type { EventLine } from "./lines.ts";
+import type { MemoryChanges } from "./memory-changes.ts";
 import type { Trace } from "./trace.ts";
-import { findMostRelevant } from "./witnesses.ts";
+import { containsSubject, type TraceSubjects } from "./truncate.ts";
+import { findMostRelevant, isInFlightBetweenNodes } from "./witnesses.ts";
 
 /** The input of {@link sliceTrace}. */
 export interface SliceRequest {
@@ -15,12 +17,19 @@ export interface SliceRequest {
   /** The lines to choose from. */
   readonly lines: readonly EventLine[];
   readonly topics: LineTopics;
+  readonly memory: MemoryChanges;
   /** The lines that are taken regardless of the room. */
   readonly witnesses: ReadonlySet<EventLine>;
   /** Lines that probably matter although nothing points to them, such as faults. Later ones are closer. */
   readonly leads: readonly EventLine[];
-  /** The lines that put the nodes into their state, which are also taken regardless of the room. */
+  /** The lines of the faults, which are also taken regardless of the room. */
+  readonly faultLines: readonly EventLine[];
+  /** The lines that put the nodes into their state, best first. They are taken regardless of their height. */
   readonly milestones: readonly EventLine[];
+  /** Further changes to that state, best first. They come before any causes, and may take a little more than the room. */
+  readonly changes: readonly EventLine[];
+  /** The values that the failure is about, apart from the names of nodes. */
+  readonly values: TraceSubjects;
   readonly repeats: ReadonlyMap<EventLine, FoldedRepeats>;
   readonly maxHeight: number;
   measureHeight(line: EventLine): number;
@@ -41,22 +50,29 @@ const lengths = {
   maxSkipped: 1,
   /** Added for each line of the same shape that has been taken, since protocols repeat themselves. */
   repetition: 0.75,
+  /** Added for an event on a node that no witness involves, such as another follower that got the same broadcast. */
+  bystander: 3,
   lead: 1.5,
   earlierLead: 0.25,
   /** A line that is further away is left out even if there is room. */
   max: 8,
 };
 
+/** The number of events that the run's diagram has room for. Only the witnesses, their causes and the faults may exceed it. */
+const maxLines = 14;
+/** The multiple of the height to aim for at which the `changes` stop. */
+const maxChangesHeight = 1.3;
+
 /** Returns the lines to show, in order. */
 export function sliceTrace(request: SliceRequest): EventLine[] {
-  const { lines, witnesses, leads, measureHeight } = request;
+  const { trace, lines, witnesses, leads, maxHeight, measureHeight } = request;
   const graph = new DependencyGraph(request);
   const distances = new Map<EventLine, number>();
   const taken = new Set<EventLine>();
   const shapeCounts = new Map<string, number>();
-  let room = request.maxHeight;
+  let room = maxHeight;
   const offer = (line: EventLine, distance: number) => {
-    if (!taken.has(line) && !graph.isIdle(line))
+    if (!taken.has(line) && !graph.isIdle(line) && !isInFlightBetweenNodes(line, trace))
       distances.set(line, Math.min(distance, distances.get(line) ?? distance));
   };
   const take = (line: EventLine, distance: number) => {
@@ -71,7 +87,7 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
   const last = lines.findLast((line) => witnesses.has(line));
   for (const witness of witnesses) {
     // The run ended with this handler, so what it sent is still in flight.
-    const sent = graph.listChildren(witness).filter(({ row }) => row.kind === "send");
+    const sent = graph.listChildren(witness).filter((line) => mayBeViolation(line, request));
     const best = findMostRelevant(sent.toReversed(), request.topics);
     if (best && !taken.has(best) && witness === last) take(best, lengths.related);
     // A message or a timer makes no sense without the event that produced it.
@@ -83,13 +99,26 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
   }
   // A wrong message often comes from a timer, and only reveals how the node handled its last input.
   const input = last && graph.findLastChangingInput(last);
-  if (input && !taken.has(input)) take(input, lengths.related);
-  for (const line of request.milestones) if (!taken.has(line)) take(line, lengths.lead);
+  if (input && !isUnrelated(input, last, request) && !taken.has(input)) take(input, lengths.related);
+  for (const line of request.faultLines) if (!taken.has(line)) take(line, lengths.lead);
+  for (const line of request.milestones)
+    if (taken.size < maxLines && !taken.has(line)) take(line, lengths.lead);
+  for (const line of request.changes) {
+    const height = maxHeight - room + measureHeight(line);
+    const fits = taken.size < maxLines && height <= maxChangesHeight * maxHeight;
+    if (fits && !taken.has(line)) take(line, lengths.lead);
+  }
+  const involved = new Set([...witnesses].flatMap(({ row }) => [row.actor, row.peer]));
+  const isBystander = (actor: string) =>
+    trace.nodes.size > 1 && trace.nodes.has(actor) && !involved.has(actor);
   while (room > 0) {
     let closest: EventLine | undefined;
     let minCost = lengths.max;
     for (const [line, distance] of distances) {
-      const cost = distance + lengths.repetition * (shapeCounts.get(graph.getShape(line)) ?? 0);
+      const cost =
+        distance +
+        lengths.repetition * (shapeCounts.get(graph.getShape(line)) ?? 0) +
+        lengths.bystander * Number(isBystander(line.row.actor));
       if (cost < minCost) {
         closest = line;
         minCost = cost;
@@ -99,6 +128,24 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
     take(closest, distances.get(closest) as number);
   }
   return lines.filter((line) => taken.has(line));
+}
+
+/** Reports whether a line is a message in flight that is more than routine traffic between the nodes. */
+function mayBeViolation(line: EventLine, { trace, values }: SliceRequest): boolean {
+  const { kind, payload } = line.row;
+  return kind === "send" && (!isInFlightBetweenNodes(line, trace) || containsSubject(payload, values));
+}
+
+/** In a cluster, a node's last input may as well belong to another transaction than the witness does. */
+function isUnrelated(
+  input: EventLine,
+  witness: EventLine,
+  { trace, memory, topics, values }: SliceRequest,
+): boolean {
+  const isAboutValues = (line: EventLine) =>
+    memory.listPlaces(line, values).length > 0 ||
+    [...values].some((value) => topics.listMentions(value).includes(line));
+  return trace.nodes.size > 1 && isAboutValues(witness) && !isAboutValues(input);
 }
 
 class DependencyGraph {

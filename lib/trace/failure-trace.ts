@@ -1,15 +1,17 @@
 import type { InjectedFault } from "#lib/nemesis";
 import type { Failure } from "#lib/sim";
-import { sliceTrace } from "./causal-slice.ts";
+import { type SliceRequest, sliceTrace } from "./causal-slice.ts";
 import { describeFaults, type FaultDescription } from "./fault-text.ts";
 import { describeFaultsInForce } from "./faults-in-force.ts";
 import { type FoldedLines, foldRepeats } from "./fold-repeats.ts";
 import { formatValue } from "./format-value.ts";
+import { findFaultLines } from "./key-events/key-faults.ts";
+import { findStuckState } from "./key-events/stuck-state.ts";
 import { type LayoutInput, TraceLayout } from "./layout.ts";
 import { LineTopics } from "./line-topics.ts";
 import { buildLines, type EventLine } from "./lines.ts";
 import { MemoryChanges } from "./memory-changes.ts";
-import { findMilestones } from "./milestones.ts";
+import { findMilestones, type MilestoneSearch } from "./milestones.ts";
 import { findRestore } from "./restores.ts";
 import { describeSetup } from "./setup.ts";
 import { StateSlice } from "./state-slice.ts";
@@ -69,7 +71,8 @@ const minSilenceMs = 20;
  *
  * A short run is shown whole, because any selection may omit the cause. For a longer one, it starts from the witnesses:
  * the event at which the check failed, the events and operations that the failure lists,
- * and one event for each subject. From there it follows causes back until there is no more room.
+ * and one event for each subject. It adds the faults, the writes and deletions of the subjects' records, and the last
+ * changes to the state that went wrong or got stuck. From there it follows causes back until there is no more room.
  *
  * @example
  * const trace = new Trace({ states: true });
@@ -79,8 +82,9 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   const { failure = {}, injectedFaults = [], causeRows = [], maxHeight = defaultMaxHeight } = options;
   const { anomaly, about = [], earlier = [] } = failure;
   const subjects = [...new Set(anomaly?.subjects)].filter((subject) => subject !== "");
+  const named = [...subjects, ...about];
   const operations = options.history?.operations.filter(({ id }) => failure.operations?.includes(id)) ?? [];
-  const names = new Set([...subjects, ...about, ...listOperationTopics(operations)]);
+  const names = new Set([...named, ...listOperationTopics(operations)]);
   const faults = describeFaults(trace, injectedFaults, names);
   const faultRows = new Set(faults.flatMap(({ rows }) => rows));
   const all = describeFaultLines(buildLines(trace), faults);
@@ -89,26 +93,28 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     ({ row }) => row.kind !== "timer" || trace.nodes.size === 0 || trace.nodes.has(row.actor),
   );
   const topics = new LineTopics(events, [...names]);
+  const memory = new MemoryChanges(trace);
+  const isStall = anomaly?.rule.class === "progress" && getViolatingRow(trace)?.kind !== "message";
+  const stuck = isStall ? findStuckState(trace, events, memory, named) : undefined;
   const witnesses = findWitnesses(trace, events, topics, {
-    subjects: [...subjects, ...about],
+    subjects: named,
     earlier,
     operations,
     citations: anomaly?.citations ?? [],
     causeRows,
+    stuckNodes: stuck?.nodes ?? [],
   });
-  // Nothing after the last witness can have caused it, but a message that it sent may be the violation.
-  const lastRow = Math.max(0, ...[...witnesses].map(({ row }) => row.number));
-  const past = events.filter(
-    ({ row }) => row.number <= lastRow || (row.kind === "send" && row.cause === lastRow),
-  );
+  const stuckLines = stuck?.lines ?? [];
+  const faultLines = findFaultLines(trace, events, faults, witnesses);
+  const past = dropAftermath(events, witnesses, faultLines);
   const isPinned = (line: EventLine) =>
-    witnesses.has(line) || (faultRows.has(line.row.number) && line.row.kind !== "lost");
-  const memory = new MemoryChanges(trace);
+    witnesses.has(line) ||
+    stuckLines.includes(line) ||
+    (faultRows.has(line.row.number) && (line.row.kind !== "lost" || faultLines.includes(line)));
   const isWhole = all.length <= Math.min(maxWholeEvents, 2 * maxHeight);
   const { lines, repeats }: FoldedLines = isWhole
     ? { lines: all, repeats: new Map() }
     : foldRepeats(past, trace.nodes, isPinned, (line) => memory.hasChanged(line));
-  const isStall = anomaly?.rule.class === "progress" && getViolatingRow(trace)?.kind !== "message";
   // In a cluster, every heartbeat resets a timer.
   const showsTimers =
     trace.nodes.size === 1 && (isStall || lines.slice(-3).some(({ row }) => row.kind === "timer"));
@@ -121,15 +127,12 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   if (state?.loss) marks.set(state.loss.line, state.loss.note);
   const layout = new TraceLayout({ ...run, subjects, faults, showsTimers, state, marks });
   const measureHeight = (line: EventLine) => layout.measureHeight(line);
-  const unfolded = new Set(lines);
-  const leads = findLeads(past, topics, [...subjects, ...about], witnesses, faultRows).filter((line) =>
-    unfolded.has(line),
-  );
+  const leads = findLeads(past, topics, named, witnesses, faultRows);
   const isShort =
     isWhole ||
     (lines.length <= maxHeight && lines.reduce((sum, line) => sum + measureHeight(line), 0) <= 2 * maxHeight);
-  const milestones = isShort ? [] : findMilestones({ ...run, isStall, state, restore });
-  const shown = isShort ? lines : sliceTrace({ ...run, topics, leads, milestones, maxHeight, measureHeight });
+  const search = { ...run, isStall, state, restore, subjects: named, faultLines, stuckLines };
+  const shown = isShort ? lines : selectLines(search, { topics, leads, maxHeight, measureHeight });
   const absent = subjects.filter((subject) => topics.listMentions(subject).length === 0);
   const opening = listOpeningRemarks({ ...run, all, shown, absent, showsTimers }, options);
   const isSilent = trace.endMs > (all.at(-1)?.row.ms ?? 0) + minSilenceMs;
@@ -139,6 +142,31 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     lines: [...formatRemarks(opening), ...layout.format(shown), ...formatRemarks([silence])],
     events: shown.map(({ number }) => number),
   };
+}
+
+/** Nothing after the last witness can have caused it, but a message that it sent may be the violation. Faults stay too. */
+function dropAftermath(
+  lines: readonly EventLine[],
+  witnesses: ReadonlySet<EventLine>,
+  faultLines: readonly EventLine[],
+): EventLine[] {
+  const lastRow = Math.max(0, ...[...witnesses].map(({ row }) => row.number));
+  const isPast = ({ row }: EventLine) =>
+    row.number <= lastRow || (row.kind === "send" && row.cause === lastRow);
+  return lines.filter((line) => isPast(line) || faultLines.includes(line));
+}
+
+/** Selects the key events of a long run. A line that was folded into another is never among them. */
+function selectLines(
+  run: Omit<MilestoneSearch, "values">,
+  slice: Pick<SliceRequest, "topics" | "leads" | "maxHeight" | "measureHeight">,
+): EventLine[] {
+  const unfolded = new Set(run.lines);
+  const dropFolded = (lines: readonly EventLine[]) => lines.filter((line) => unfolded.has(line));
+  const actors = new Set([...run.trace.nodes, ...run.lines.map(({ row }) => row.actor)]);
+  const values = new Set([...run.names].filter((name) => !actors.has(name)));
+  const search = { ...run, values, faultLines: dropFolded(run.faultLines) };
+  return sliceTrace({ ...search, ...slice, ...findMilestones(search), leads: dropFolded(slice.leads) });
 }
 
 /** The lines that were selected from a run. */
