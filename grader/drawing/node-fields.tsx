@@ -55,11 +55,7 @@ export function NodeFields({ recording, node, index, sources, onSelect }: NodeFi
     const code = quoteExecutedCode(recording.events[index]?.executed, sources);
     const shown = isOwnEvent ? transition : { ...transition, before: transition.after };
     const all = [...history.listFields(shown, code), ...history.listAbsentRecords(shown)];
-    // The record that a failure is about may be one that is gone, so it comes right after the changes.
-    const subjects = listDataSubjects(recording);
-    const isEarly = ({ isChanged, isSetting, where, path }: FieldValues) =>
-      (isChanged && !isSetting) || (where === "record" && isAbout(path[0] ?? "", subjects));
-    return [...all.filter(isEarly), ...all.filter((field) => !isEarly(field))];
+    return putSubjectsEarly(recording, all);
   }, [transition, isOwnEvent]);
   // A field stays open while the reader follows its changes.
   const [openField, setOpenField] = useState<string>();
@@ -86,11 +82,7 @@ export function NodeFields({ recording, node, index, sources, onSelect }: NodeFi
     </div>
   );
   if (recording.lacksMemory)
-    return (
-      <div class="node-fields">
-        <p>This run is too long to record the nodes’ fields.</p>
-      </div>
-    );
+    return <p class="event-summary">This run is too long to record the nodes’ fields.</p>;
   return (
     <div class="node-fields" role="group" aria-label={`The fields and the disk of ${node}`}>
       <div class="node-field heading">
@@ -121,6 +113,14 @@ export function NodeFields({ recording, node, index, sources, onSelect }: NodeFi
       )}
     </div>
   );
+}
+
+/** Moves the records that the failure is about to just after the changes. They may be ones that are gone. */
+function putSubjectsEarly(recording: Recording, fields: readonly FieldValues[]): FieldValues[] {
+  const subjects = listDataSubjects(recording);
+  const isEarly = ({ isChanged, isSetting, where, path }: FieldValues) =>
+    (isChanged && !isSetting) || (where === "record" && isAbout(path[0] ?? "", subjects));
+  return [...fields.filter(isEarly), ...fields.filter((field) => !isEarly(field))];
 }
 
 function FieldLabel({ where, name, path, isUnsynced }: FieldValues) {

@@ -1,7 +1,8 @@
-import { type Anomaly, app, type Node, type NodeId } from "#lib/sim";
+import { type Anomaly, app, type Node, type NodeHarness, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import { fail } from "./assert.ts";
 import { NodeDriver } from "./node-driver.ts";
+import { maxBatchMs } from "./node-model.ts";
 
 /**
  * A size, or a number of retries, that exceeds the limits that people tend to choose, such as 100, 1,000 and 1,024. It
@@ -84,4 +85,30 @@ export class LargeRun<Message> extends NodeDriver<Message> {
       );
     });
   }
+}
+
+/** How long a test waits before it checks that a node still remembers what it must remember forever. It is a week. */
+export const longWaitMs = 7 * 86_400_000;
+
+/** The number of times that a node wakes up during a long wait before it is paused for the rest. */
+const maxWakeUps = 200;
+
+/** What {@link waitLong} needs in order to run a node. A `NodeDriver` has all of it. */
+interface WaitingNode {
+  readonly harness: Pick<NodeHarness<unknown, unknown>, "nowMs" | "nextTimerMs">;
+  advance(ms: number): unknown;
+  pause(ms: number): void;
+}
+
+/**
+ * Lets {@link longWaitMs} pass, so that whatever the node would forget after a while is gone. A node with a periodic timer
+ * would take too long to simulate, so it is paused for most of that time. Its timers then fire late.
+ */
+export function waitLong(node: WaitingNode): void {
+  const { harness } = node;
+  const untilMs = harness.nowMs + longWaitMs;
+  for (let count = 0; count < maxWakeUps && harness.nowMs < untilMs; count++)
+    node.advance(Math.max(0, Math.min(harness.nextTimerMs, untilMs) - harness.nowMs));
+  if (harness.nowMs < untilMs) node.pause(untilMs - harness.nowMs);
+  node.advance(maxBatchMs);
 }

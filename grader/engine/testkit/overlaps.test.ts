@@ -3,7 +3,7 @@ import type { Context, Node, NodeId } from "#lib/sim";
 import { defineRules } from "../course/rules.ts";
 import { assertThat } from "./assert.ts";
 import { checkCrashSweep } from "./crash-sweep.ts";
-import { longWaitMs, waitLong } from "./long-wait.ts";
+import { longWaitMs, waitLong } from "./large-runs.ts";
 import { NodeDriver } from "./node-driver.ts";
 import type { NodeModel } from "./node-model.ts";
 
