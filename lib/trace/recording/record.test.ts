@@ -83,7 +83,7 @@ test("uses the event numbers of text traces, and names the actors of a violation
   );
   expect(events.filter(({ kind }) => kind === "write").map(({ number }) => number)).toEqual([1, 2]);
   expect(events.at(-2)).toEqual({ kind: "pause", ms: 30, actor: "n1" });
-  expect(failure).toEqual({ message: "n2 lacks x", ms: 30, actors: ["n2"] });
+  expect(failure).toEqual({ message: "n2 lacks x", ms: 30, actors: ["n2"], subjects: ["n2"], faults: [] });
 });
 
 test("records a single node whose peers are only names", () => {
