@@ -11,7 +11,8 @@ const maxWakeUps = 200;
 interface WaitingNode {
   readonly harness: Pick<NodeHarness<unknown, unknown>, "nowMs" | "nextTimerMs">;
   advance(ms: number): unknown;
-  pause(ms: number): void;
+  /** Without this, a pause just moves the harness's time. */
+  pause?(ms: number): void;
 }
 
 /**
@@ -23,6 +24,7 @@ export function waitLong(node: WaitingNode): void {
   const untilMs = harness.nowMs + longWaitMs;
   for (let count = 0; count < maxWakeUps && harness.nowMs < untilMs; count++)
     node.advance(Math.max(0, Math.min(harness.nextTimerMs, untilMs) - harness.nowMs));
-  if (harness.nowMs < untilMs) node.pause(untilMs - harness.nowMs);
+  if (harness.nowMs < untilMs) node.pause?.(untilMs - harness.nowMs);
+  harness.nowMs = Math.max(harness.nowMs, untilMs);
   node.advance(maxBatchMs);
 }
