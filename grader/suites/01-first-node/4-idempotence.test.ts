@@ -1,6 +1,14 @@
 import { describe, test } from "vitest";
 import type { DeclaredAnomaly } from "#engine/course/rules.ts";
-import { assertThat, checkNode, createMany, fuzz, largeCount, maxBatchMs } from "#engine/testkit/index.ts";
+import {
+  assertThat,
+  checkNode,
+  createMany,
+  fuzz,
+  largeCount,
+  maxBatchMs,
+  waitLong,
+} from "#engine/testkit/index.ts";
 import type { Exercise, ServerMessage } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
 import {
@@ -265,6 +273,23 @@ describe("Step 5: Garbage collection", () => {
   });
 });
 
+/** Repeats a stale request of a client that has been idle for a week. */
+function checkOldMark(): void {
+  const s1 = createStockedServer(exercise);
+  s1.add("c1", 12, 0);
+  waitLong({ harness: s1.node, advance: (ms) => s1.node.advance(ms) });
+  // A new request gives the server a chance to clean up.
+  s1.add("c2", 1, 0);
+  s1.add("c1", 11, 5);
+  assertReply(
+    s1.read(),
+    "Ok 5",
+    anomalies.staleExecution.of("c1", 11),
+    "c1's request 11 added 5, and its request 12 had firstIncomplete 12. " +
+      `A week later, a duplicate of request 11 arrived, and a client read ${s1.seats}.`,
+  );
+}
+
 describe("Step 6: The low-water mark", () => {
   test("a request below the low-water mark isn't executed again, and the mark never moves backward", () => {
     const s1 = createStockedServer(exercise);
@@ -286,6 +311,7 @@ describe("Step 6: The low-water mark", () => {
           `Then a duplicate of request 11 arrived, and a client read ${s1.seats}.`,
       );
     }
+    checkOldMark();
   });
 
   test("an update, its saved reply and the low-water mark survive a crash together", () =>
