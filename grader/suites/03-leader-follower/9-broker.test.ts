@@ -148,6 +148,7 @@ describe("Losing a broker", () => {
     for (const seed of selectCaseRuns(scenarios.logOutage, 12))
       runScenario(scenarios.logOutage, work, { seed });
     runScenario(scenarios.logLoadLoss, work);
+    runScenario(scenarios.logLateRetry, work);
   });
 });
 

@@ -17,6 +17,7 @@ import { logUnsynced } from "./broker-unsynced.ts";
 
 const faultsMs = 1_000;
 const healMs = 20_000;
+const weekMs = 7 * 86_400_000;
 
 function pick<Item>(random: Random, items: readonly Item[]): Item {
   return items[random.int(items.length)] as Item;
@@ -251,6 +252,33 @@ export const brokerScenarios = {
           scheduleClockJump(sim, 100, 3_600_000);
           scheduleClockJump(sim, 59_000, -3_600_000);
           if (victim) sim.at(60_150, () => lose(victim));
+          return undefined;
+        },
+      });
+    },
+  }),
+  /** A client repeats its appends a week later. The brokers are paused meanwhile, since their heartbeats would take too long to simulate. */
+  logLateRetry: scenario<Exercise>({
+    name: "03/log-late-retry",
+    faultsMs: 0,
+    healMs: weekMs + 2_000 + healMs,
+    build(setting) {
+      const retryMs = weekMs + 2_000;
+      // An impatient client doesn't retry all week. Its new append gives the brokers a chance to clean up.
+      const appends = [150, 450, weekMs + 1_000].map((ms, i) => ({
+        ...planAppend(ms, `x${i}`),
+        isImpatient: true,
+      }));
+      return createLogCluster(setting, {
+        partitionCount: 1,
+        groups: [],
+        plans: [[...appends, ...[0, 1].map((operation) => ({ ms: retryMs, operation }))]],
+        auditMs: retryMs,
+        injectFaults(sim) {
+          for (const broker of brokers) {
+            sim.at(1_000, () => sim.pause(broker));
+            sim.at(weekMs, () => sim.resume(broker));
+          }
           return undefined;
         },
       });
