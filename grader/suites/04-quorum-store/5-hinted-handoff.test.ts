@@ -8,6 +8,7 @@ import {
   fuzz,
   runScenario,
   vary,
+  waitLong,
 } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Message } from "#protocol/04-quorum-store";
@@ -66,6 +67,15 @@ describe("Step 1: The fallback node", () => {
       anomalies.undeliveredHint.of("n4", "n3"),
       `n4 holds a hint for n3, which has been down for ${outageMs} ms. ` +
         `Expected a ReplicaWrite every ${config.handoffMs} ms, but n4 stopped after ${before}`,
+    );
+    waitLong({ harness: n4.node, advance: (ms) => n4.advance(ms) });
+    const afterWait = n4.listSent("ReplicaWrite", "n3").length;
+    n4.advance(config.handoffMs + slackMs);
+    assertThat(
+      n4.listSent("ReplicaWrite", "n3").length > afterWait,
+      anomalies.undeliveredHint.of("n4", "n3"),
+      "n4 got a hint for n3, which has been down for a week. " +
+        `Expected a ReplicaWrite every ${config.handoffMs} ms, but n4 has stopped`,
     );
   });
 
