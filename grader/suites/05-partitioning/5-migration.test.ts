@@ -14,6 +14,7 @@ import * as work from "#work/05-partitioning";
 import {
   checkControllerCrashes,
   checkControllerRun,
+  checkLateDuplicates,
   checkServerCrashes,
   checkServerReplays,
   checkServerRun,
@@ -93,7 +94,10 @@ describe("Step 2: Sessions", () => {
     });
   });
 
-  test("a server serves its own shards, and applies each write at most once", () => checkServer({}, 30, 40));
+  test("a server serves its own shards, and applies each write at most once", () => {
+    checkServer({}, 30, 40);
+    checkLateDuplicates(work, 0);
+  });
 });
 
 describe("Step 3: Stop and copy", () => {
@@ -146,6 +150,7 @@ describe("Step 8: Fencing tokens", () => {
   test("a duplicate of any earlier message changes nothing, at any stage of a migration", () => {
     checkServerReplays(work);
     checkServer({ isSource: true, isTarget: true, hasReplays: true }, 2, 0);
+    for (const migrationCount of [2, 3]) checkLateDuplicates(work, migrationCount);
   });
 
   test("a shard with hundreds of rows and sessions leaves and returns", () =>

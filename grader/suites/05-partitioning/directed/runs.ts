@@ -7,6 +7,7 @@ import {
   checkNodeRuns,
   RestartableHarness,
   vary,
+  waitLong,
 } from "#engine/testkit/index.ts";
 import type { SentMessage } from "#lib/sim";
 import type {
@@ -151,6 +152,18 @@ export function sweepRowOrders(work: Exercise): void {
 
 export function checkServerReplays(work: Exercise): void {
   checkServerRun(work, { isSource: true }, (model) => model.migrateTwoShardsWithReplays());
+}
+
+/** Moves a shard away or back `migrationCount` times. A week later, the old writes and the migrations' messages arrive again. */
+export function checkLateDuplicates(work: Exercise, migrationCount: number): void {
+  checkNodeRun<ServerMessage, ServerModel>(
+    (_, node) => new ServerModel(work, new Choices([]), node, { isSource: true, isScripted: true }),
+    (model, node) => {
+      model.migrateUnderWrites(migrationCount);
+      waitLong(node);
+      model.probe();
+    },
+  );
 }
 
 export function checkControllerRun(work: Exercise, script: (model: ControllerModel) => void): void {
