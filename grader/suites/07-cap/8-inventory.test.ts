@@ -164,6 +164,7 @@ describe("Correctness", () => {
   test("neither a long sale nor a long partition makes a region forget or give up", () => {
     runSeeds(scenarios.longSale, 1);
     runSeeds(scenarios.longOutage, 2);
+    runSeeds(scenarios.lateRepeats, 1);
   });
 
   test("a region can crash between any two effects", () => {

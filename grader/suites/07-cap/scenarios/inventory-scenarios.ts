@@ -203,6 +203,32 @@ function planLongOutage(random: Stream): InventoryPlan {
   };
 }
 
+const weekMs = 7 * 86_400_000;
+
+/** Repeats requests after a week. The regions are paused meanwhile, since their timers would take too long to simulate. */
+function planLateRepeats(random: Stream): InventoryPlan {
+  const region = random.pick(regions);
+  // With a restock of one unit, the effects of the two repeats would cancel out.
+  const early = [buy(1, region, 1), restock(2, region, 1, 3)];
+  return {
+    stock: drawStock(() => 2),
+    // The new purchase gives the region a chance to clean up.
+    requests: [
+      ...early,
+      buy(weekMs + 100, region, 2),
+      ...early.map((planned) => ({ ...planned, atMs: weekMs + 1_000 })),
+    ],
+    healedMs: 0,
+    clearance: { atMs: weekMs + 6_100, region },
+    schedule(sim) {
+      for (const each of regions) {
+        sim.at(6_000, () => sim.pause(each));
+        sim.at(weekMs, () => sim.resume(each));
+      }
+    },
+  };
+}
+
 /** The sale that the budgets are measured on. After `leadMs`, each region takes a turn as the busy one. */
 function planBusySale(random: Stream, leadMs = 0): InventoryPlan {
   const shiftMs = 3_000;
@@ -287,6 +313,7 @@ export const inventoryScenarios = {
   lostTransfer: defineScenario("lost-transfer", planLostTransfer),
   longSale: defineScenario("long-sale", planLongSale),
   longOutage: defineScenario("long-outage", planLongOutage),
+  lateRepeats: { ...defineScenario("late-repeats", planLateRepeats), healMs: weekMs + 200_000 },
   busySale: defineScenario("busy-sale", planBusySale),
   recoveringSale: defineScenario("recovering-sale", planRecovery),
   idleRegions: defineScenario("idle-regions", planIdleEnd),
