@@ -15,6 +15,7 @@ import {
   checkYesVotes,
 } from "./directed/coordinator.ts";
 import { CoordinatorHarness, peers, timeouts } from "./directed/coordinator-harness.ts";
+import { checkOldCommit } from "./directed/long-waits.ts";
 import { checkCoordinator } from "./model/coordinator.ts";
 import { anomalies } from "./rules.ts";
 
@@ -52,6 +53,7 @@ describe("Step 4: Retransmit", () => {
     checkUnanimity(work, { hasAcks: true });
     checkManyTransactions(work, false, "network");
     checkAcksEndCommits(work);
+    checkOldCommit(work);
   });
 });
 

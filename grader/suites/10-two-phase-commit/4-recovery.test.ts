@@ -2,6 +2,7 @@ import { describe, test } from "vitest";
 import { assertThat, fuzz } from "#engine/testkit/index.ts";
 import * as work from "#work/10-two-phase-commit";
 import { checkCommitPoint, checkLateMessages, checkManyTransactions } from "./directed/coordinator.ts";
+import { checkOldDoubt } from "./directed/long-waits.ts";
 import { exploreModel } from "./directed/model-check.ts";
 import { checkCoordinator } from "./model/coordinator.ts";
 import { checkParticipant } from "./model/participant.ts";
@@ -9,11 +10,13 @@ import { anomalies } from "./rules.ts";
 import { explorations, scenarios } from "./scenarios/index.ts";
 
 describe("Step 1: Ask the coordinator", () => {
-  test("an in-doubt participant inquires every retryMs, for as long as it takes", () =>
+  test("an in-doubt participant inquires every retryMs, for as long as it takes", () => {
     checkParticipant(work, { faults: "network", asks: "coordinator" }, 1, (p1, _, node) => {
       p1.prepare(p1.create([{ op: "read", account: p1.accounts[0] as string }]));
       node.runOutage(1200 * p1.config.retryMs);
-    }));
+    });
+    checkOldDoubt(work, { asksPeers: false });
+  });
 
   test("a participant recovers every in-doubt transaction by asking its coordinator", () =>
     checkParticipant(work, { faults: "crashes", asks: "coordinator" }, 40));

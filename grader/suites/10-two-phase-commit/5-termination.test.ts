@@ -2,6 +2,7 @@ import { describe, test } from "vitest";
 import { runScenario } from "#engine/testkit/index.ts";
 import type { Work } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
+import { checkOldDoubt, checkOldRefusal } from "./directed/long-waits.ts";
 import { exploreModel } from "./directed/model-check.ts";
 import {
   checkParticipantRuns,
@@ -20,11 +21,13 @@ const createDeposit = ([account]: readonly string[]): Work => [
 ];
 
 describe("Step 1: Ask the other participants", () => {
-  test("an in-doubt participant never decides unilaterally, however long it waits", () =>
+  test("an in-doubt participant never decides unilaterally, however long it waits", () => {
     checkParticipant(work, { ...withCrashes, faults: "network" }, 1, (p1, _, node) => {
       p1.prepare(p1.create(createDeposit(p1.accounts), others));
       node.runOutage(6000 * p1.config.retryMs);
-    }));
+    });
+    checkOldDoubt(work, { asksPeers: true });
+  });
 
   test("participants ask and answer each other over an unreliable network", () => {
     checkParticipantRuns(
@@ -53,10 +56,12 @@ describe("Step 2: Make a refusal stick", () => {
   test("a participant that has answered Abort never votes yes, even after a crash", () =>
     checkRefusalCrashes(work, { ...withCrashes, accountCount: 2 }));
 
-  test("an answer of Abort is remembered forever", () =>
+  test("an answer of Abort is remembered forever", () => {
     checkParticipant(work, withCrashes, 1, (p1) => {
       for (let i = 0; i < 1100; i++) p1.inquire(p1.create(createDeposit(p1.accounts), others));
-    }));
+    });
+    checkOldRefusal(work);
+  });
 });
 
 describe("The whole part", () => {
