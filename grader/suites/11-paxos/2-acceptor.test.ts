@@ -3,7 +3,7 @@ import { assertEqual, assertThat, checkNode, receiveAndSettle, vary } from "#eng
 import { NodeHarness } from "#lib/sim";
 import type { AcceptorMessage, Exercise } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
-import { checkRequestPairs } from "./directed/acceptor.ts";
+import { checkOldPromise, checkRequestPairs } from "./directed/acceptor.ts";
 import { getCommand, listSlots } from "./directed/long-log.ts";
 import { AcceptorModel, type Crashes, PrepareOnlyModel } from "./model/acceptor.ts";
 import { ballot } from "./model/ballots.ts";
@@ -57,7 +57,10 @@ describe("Step 2: Votes", () => {
     );
   });
 
-  test("an acceptor keeps its promises and reports its proposals", () => checkAcceptor("none", 60, 40));
+  test("an acceptor keeps its promises and reports its proposals", () => {
+    checkAcceptor("none", 60, 40);
+    checkOldPromise(work);
+  });
 
   test("a promise reports every slot of a long log", () => {
     const a1 = new NodeHarness(new Acceptor(), { self: "a1", peers: ["p1", "p2"] });

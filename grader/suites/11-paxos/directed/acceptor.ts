@@ -6,6 +6,7 @@ import {
   checkNodeRuns,
   type NodeDriver,
   vary,
+  waitLong,
 } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Accept, AcceptorMessage, Exercise, Prepare } from "#protocol/11-paxos";
@@ -80,5 +81,27 @@ export function checkRequestPairs(work: Exercise, crashes: Crashes): void {
         probe(a1, node);
       },
     })),
+  );
+}
+
+/** Probes an acceptor a week after its last request, since neither a promise nor a vote ever expires. */
+export function checkOldPromise(work: Exercise): void {
+  checkNodeRuns<AcceptorMessage, AcceptorModel>(
+    (random, node) => new AcceptorModel(work, random, node, "none"),
+    [
+      {
+        description: "a1 gets an Accept and a higher Prepare, and then nothing for a week",
+        run(a1, node) {
+          send((low) => accept(9, low, 1, "x"))(a1, node);
+          node.settle();
+          send((_, proposer) => ({ type: "Prepare", ballot: { round: 10, proposer }, fromSlot: 1 }))(
+            a1,
+            node,
+          );
+          waitLong(node);
+          probe(a1, node);
+        },
+      },
+    ],
   );
 }
