@@ -14,6 +14,8 @@ import type { LockMessage } from "#protocol/13-replicated-kv";
 import * as work from "#work/13-replicated-kv";
 import {
   checkGrants,
+  checkIdleKey,
+  checkIdleLock,
   checkOldReplies,
   checkServiceCrashes,
   checkStaleRenewal,
@@ -39,6 +41,7 @@ describe("Step 1: Reads must fence too", () => {
   test("the store serves current tokens and refuses stale ones", () => {
     checkTokenOrders(work);
     checkNode(store(false), { runs: 30 });
+    checkIdleKey(work);
   });
 });
 
@@ -65,6 +68,7 @@ describe("Step 3: The lock service", () => {
     checkGrants(work);
     checkNode(service(false), { runs: 80 });
     checkStaleRenewal(work);
+    checkIdleLock(work);
   });
 
   test("tokens and leases survive a crash of the service", () => {

@@ -5,6 +5,7 @@ import {
   type DirectedRun,
   type RunContext,
   vary,
+  waitLong,
 } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, LockMessage } from "#protocol/13-replicated-kv";
@@ -55,6 +56,23 @@ export function checkTokenOrders(work: Exercise): void {
             probe();
           },
       ),
+    ),
+  );
+}
+
+/** Sends the store stale requests a week after it last heard about their key. */
+export function checkIdleKey(work: Exercise): void {
+  checkDirectedRuns(
+    (["Read", "Write"] as const).map(
+      (type): DirectedRun =>
+        (run) => {
+          const { node, send, probe } = startStore(work, run);
+          run.step(`the store got a ${type} with token 10, and a week later a Write of another key`);
+          send(type, 10);
+          waitLong(node);
+          send("Write", 20, vary("y"));
+          probe();
+        },
     ),
   );
 }
@@ -199,6 +217,12 @@ export function checkStaleRenewal(work: Exercise): void {
     },
   };
   checkDirectedRuns([runServiceSteps(work, [renewal])]);
+}
+
+/** Asks for a lock that has been free for a week, whose next token must still exceed the old ones. */
+export function checkIdleLock(work: Exercise): void {
+  const week: ServiceStep = { text: "a week passed", run: ({ node }) => waitLong(node) };
+  checkDirectedRuns([runServiceSteps(work, [week]), runServiceSteps(work, [release, week])]);
 }
 
 const replyTypes = ["Granted", "ReadOk", "WriteOk"] as const;
