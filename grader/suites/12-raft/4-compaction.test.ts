@@ -5,6 +5,7 @@ import * as basics from "./directed/basics.ts";
 import {
   compactedLogSweep,
   compactSweep,
+  coverNewEntries,
   followerCrashSweep,
   followerPairSweep,
   followerSweep,
@@ -51,7 +52,7 @@ describe("Step 4: Obsolete snapshots", () => {
   test("a follower's log, vote and application stay consistent wherever a snapshot ends (Figure 13)", () => {
     checkEvents(work, followerSweep, { through: "compaction", isNewOnly: true });
     checkEvents(work, obsoleteSnapshotSweep, { through: "compaction" });
-    checkBasicRuns(work, "compaction", [basics.repeatSnapshot, basics.coverNewEntries]);
+    checkBasicRuns(work, "compaction", [basics.repeatSnapshot, coverNewEntries]);
   });
 
   test("the application misses nothing when snapshots and entries arrive in the same millisecond (Figure 13)", () =>

@@ -253,3 +253,13 @@ export const recoveredSnapshotSweep: RaftSweep = {
     snapshotContentSweep.probe(scene);
   },
 };
+
+/** A server that batches hasn't synced the entries yet, although they are committed and it needs no snapshot of them. */
+export function coverNewEntries(scene: RaftScene): void {
+  scene.run.step("n1 got two committed entries, and a snapshot of them in the same millisecond");
+  scene.sendEntries(scene.elect(), 0);
+  scene.pause();
+  scene.extend(scene.rival, 2);
+  scene.sendEntries(scene.rival, 0);
+  scene.sendSnapshot(scene.rival, 2);
+}
