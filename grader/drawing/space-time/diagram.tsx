@@ -192,7 +192,9 @@ function RowWords({ event, writer, room }: { event: DiagramEvent; writer: RowWri
         {toVisibleText(title)}
       </Title>{" "}
       {fault && (
-        <span class={mark === "in flight" ? "row-aside" : "event-fault"}>{toVisibleText(`(${fault})`)} </span>
+        <span class={mark === "in flight" && !event.delayMs ? "row-aside" : "event-fault"}>
+          {toVisibleText(`(${fault})`)}{" "}
+        </span>
       )}
       {fields.map(({ name, value }, i) => [
         <span class="row-field">
@@ -201,7 +203,7 @@ function RowWords({ event, writer, room }: { event: DiagramEvent; writer: RowWri
         </span>,
         " ",
       ])}
-      {isAbridged && <i>… </i>}
+      {isAbridged && !fields.at(-1)?.value.endsWith("…") && <i>… </i>}
       {note && (
         <span class={isAtRisk || mark === "crash" ? "row-note event-fault" : "row-note"}>
           {toVisibleText(note)}

@@ -6,8 +6,8 @@ import { toVisibleText } from "../visible-text.ts";
 import { type DiagramEvent, isFault } from "./diagram-events.ts";
 import { nameMessage } from "./row-text.ts";
 
-/** Faults beyond about this many characters are folded, which keeps the list to two or three lines. */
-const maxLength = 150;
+/** Faults beyond about this many characters are folded, which keeps the list to about four lines. */
+const maxLength = 270;
 
 interface FaultListProps {
   readonly events: readonly DiagramEvent[];

@@ -111,7 +111,9 @@ export class RowWriter {
       const chosen = this.#chooseFields(type, fields, note ? room : room + lineLength - maxValueLength / 2);
       return { title, ...chosen, fault, note, isAtRisk };
     }
-    const { text, isCentral } = this.#describeHandler(event, Math.max(18, room / 2));
+    const { text, isAboutSubject, isDeletion } = this.#describeHandler(event, Math.max(18, room / 2));
+    // If the message itself names the subject, its fields say more than that it was stored.
+    const isCentral = isAboutSubject && (isDeletion || !this.#mentionsSubject(fields));
     const chosen = this.#chooseFields(type, fields, isCentral || isAtRisk ? room - text.length - 2 : room);
     const usedLength = chosen.fields.reduce((sum, field) => sum + measureField(field), 0);
     const hasRoom = isCentral || isAtRisk || usedLength + text.length + 2 <= room;
@@ -185,12 +187,16 @@ export class RowWriter {
     return items.some((item) => this.#mentionsSubject(item, depth + 1));
   }
 
-  /** Says what a handler wrote, or else what it changed in memory. That is central if it touches a record that the failure names. */
-  #describeHandler({ effects, source }: DiagramEvent, room: number): { text: string; isCentral: boolean } {
+  /** Says what a handler wrote, or else what it changed in memory. A write to a record that the failure names comes first. */
+  #describeHandler({ effects, source }: DiagramEvent, room: number) {
     const writes = effects.filter(({ kind }) => kind === "write").map(({ payload }) => payload as DiskWrite);
     if (writes.length === 0) {
       const isSync = effects.some(({ kind }) => kind === "sync");
-      return { text: isSync ? "syncs" : this.#describeMemory(source, room), isCentral: false };
+      return {
+        text: isSync ? "syncs" : this.#describeMemory(source, room),
+        isAboutSubject: false,
+        isDeletion: false,
+      };
     }
     const isSynced = effects.findLast(({ kind }) => kind === "write" || kind === "sync")?.kind === "sync";
     const ending = isSynced ? "" : ", unsynced";
@@ -203,7 +209,11 @@ export class RowWriter {
       `${ordered[0]?.brief ?? "writes nothing"}${ordered.length > 1 ? ", …" : ""}`,
     ];
     const text = versions.find(({ length }) => length + ending.length <= room) ?? (versions[2] as string);
-    return { text: shorten(text, 48) + ending, isCentral: central !== undefined };
+    return {
+      text: shorten(text, 48) + ending,
+      isAboutSubject: central !== undefined,
+      isDeletion: central?.isDeletion === true,
+    };
   }
 
   #describeMemory({ kind, memory = [] }: RecordedEvent, room: number): string {
@@ -258,7 +268,7 @@ const joinTexts = (items: readonly { readonly text: string }[]) => items.map(({ 
 const measureField = ({ name, value }: ShownField) => name.length + (value ? value.length + 3 : 2);
 
 function describeNetworkFault({ mark, source, delayMs }: DiagramEvent): string {
-  if (mark === "in flight") return "in flight";
+  if (mark === "in flight") return delayMs ? "delayed, in flight" : "in flight";
   const losses = { blockedLink: "blocked", receiverDown: `${source.actor} is down` };
   const loss =
     source.reason === "blockedLink" || source.reason === "receiverDown" ? losses[source.reason] : "lost";
@@ -272,17 +282,14 @@ function describeNetworkFault({ mark, source, delayMs }: DiagramEvent): string {
 
 interface WriteClause {
   readonly key?: string;
+  readonly isDeletion?: boolean;
   readonly whole: string;
   /** The same, without the value. */
   readonly brief: string;
 }
 
 function listWriteClauses(writes: readonly DiskWrite[]): WriteClause[] {
-  const state = (text: string, key?: string): WriteClause => ({
-    whole: text,
-    brief: text,
-    ...(key !== undefined && { key }),
-  });
+  const state = (text: string): WriteClause => ({ whole: text, brief: text });
   const set = ([key, value]: [string, unknown]): WriteClause => ({
     key,
     whole: `writes ${key} = ${formatValue(value, 60)}`,
@@ -295,7 +302,7 @@ function listWriteClauses(writes: readonly DiskWrite[]): WriteClause[] {
         return Object.entries(change.records).map(set);
       case "delete":
         return [
-          ...change.records.map((key) => state(`deletes ${key}`, key)),
+          ...change.records.map((key) => ({ ...state(`deletes ${key}`), key, isDeletion: true })),
           ...Object.entries(change.set).map(set),
         ];
       case "append":

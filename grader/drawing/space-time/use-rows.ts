@@ -7,7 +7,7 @@ import { type DiagramRow, getBottom, stackRows } from "./rows.ts";
 
 /** A run of up to this many events is shown whole. */
 const maxWholeEvents = 30;
-/** If a long run has fewer key events than this, it also opens on the handlers just before the selected one. */
+/** If a long run has fewer key events than this, it also opens on the handlers that sent them, and then on the latest others. */
 const minOpeningEvents = 8;
 
 /** The heights of rows, in pixels. */
@@ -80,10 +80,13 @@ function chooseOpeningEvents(
     ({ number, mark }) => isWhole || keyEvents.has(number) || number === selected || mark === "violation",
   );
   const numbers = new Set(shown.map(({ number }) => number));
+  const origins = new Set(shown.map(({ arrow }) => arrow?.originIndex));
+  const handlers = events
+    .filter(({ number, source }) => number < selected && source.effectCount !== undefined)
+    .reverse();
   // The violation has a row, but isn't an event.
-  for (const { number, source } of events.toReversed())
-    if (number < selected && source.effectCount !== undefined && numbers.size <= minOpeningEvents)
-      numbers.add(number);
+  for (const { number } of [...handlers.filter(({ index }) => origins.has(index)), ...handlers])
+    if (numbers.size <= minOpeningEvents) numbers.add(number);
   return numbers;
 }
 
