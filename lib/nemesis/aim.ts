@@ -29,6 +29,12 @@ export type AimedFault =
  */
 export type FaultAim<Message = unknown> = (send: OutgoingMessage<Message>) => AimedFault | undefined;
 
+/**
+ * Sees the effects that a handler has requested, and the number of its node's earlier writes that are still unsynced. Returns how
+ * many of those effects happen before the node crashes, or undefined for no crash. The downtime is that of a random crash.
+ */
+export type CrashAim = (effects: readonly Effect[], unsyncedCount: number) => number | undefined;
+
 /** The faults that are aimed at the effects of one handler. */
 export class HandlerFaults {
   /** The number of effects after which the node crashes, if it does. */

@@ -41,7 +41,7 @@
  *
  * @module
  */
-export type { AimedFault, FaultAim, OutgoingMessage } from "./aim.ts";
+export type { AimedFault, CrashAim, FaultAim, OutgoingMessage } from "./aim.ts";
 export { confirmMiss, isMissedDeadline } from "./confirm-miss.ts";
 export { FaultDecisions, type FaultSampling, type InjectedFault, isSkip } from "./decisions.ts";
 export { removeChunks } from "./delta-debugging.ts";

@@ -1,6 +1,6 @@
 import type { Stream } from "#lib/random";
 import type { Adversary, Effect, MessageFate, NodeId, Simulation } from "#lib/sim";
-import { type FaultAim, HandlerFaults } from "./aim.ts";
+import { type CrashAim, type FaultAim, HandlerFaults } from "./aim.ts";
 import { FaultDecisions } from "./decisions.ts";
 import { drawSwarm, type FaultKind, type FaultTuning, type Swarm, windowMs } from "./swarm.ts";
 import { noteFault, TimedFaults } from "./timed-faults.ts";
@@ -54,6 +54,7 @@ export class Nemesis implements Adversary {
   readonly #fate: MessageFate = { lost: false, extraMs: 0, duplicateMs: -1 };
   readonly #undo: (() => void)[] = [];
   readonly #aim: FaultAim | undefined;
+  readonly #aimCrash: CrashAim | undefined;
   /** The faults that were aimed at the latest handler. */
   #aimed: HandlerFaults | undefined;
   #timedFaults: TimedFaults | undefined;
@@ -68,6 +69,8 @@ export class Nemesis implements Adversary {
     readonly tuning?: FaultTuning | undefined;
     /** Chooses faults for particular messages, in addition to the random ones. */
     readonly aim?: FaultAim | undefined;
+    /** Chooses crashes for particular handlers, in addition to the random ones. */
+    readonly aimCrash?: CrashAim | undefined;
     /** The virtual time after which no new faults are injected, in ms. */
     readonly untilMs: number;
     /** The normal network latency in ms, which determines the size of reordering delays. */
@@ -85,6 +88,7 @@ export class Nemesis implements Adversary {
     // A replay needs no random faults, so skip drawing them.
     const faults = options.decisions.isReplay ? [] : options.faults;
     this.#aim = options.decisions.isReplay ? undefined : options.aim;
+    this.#aimCrash = options.decisions.isReplay ? undefined : options.aimCrash;
     this.#swarm = drawRunSwarm(options.decisions, faults, options.tuning);
   }
 
@@ -136,11 +140,13 @@ export class Nemesis implements Adversary {
     effectCount: number,
     ms: number,
     effects: readonly Effect[] = [],
+    unsyncedCount = 0,
   ): number | undefined {
     if (ms >= this.#untilMs) return undefined;
     this.#aimed = this.#aim && new HandlerFaults(this.#aim, node, effects);
     if (this.#immuneNodes.has(node)) return undefined;
-    const aimed = this.#aimed?.crashAfter;
+    const aimedAtHandler = this.#aimCrash?.(effects, unsyncedCount);
+    const aimed = this.#aimed?.crashAfter ?? aimedAtHandler;
     const { crash } = this.#swarm;
     if (crash === 0 && aimed === undefined && !this.#decisions.isReplay) return undefined;
     let stream = this.#crashes.get(node);

@@ -12,7 +12,7 @@ import type {
   Simulation,
   Violation,
 } from "#lib/sim";
-import type { FaultAim } from "./aim.ts";
+import type { CrashAim, FaultAim } from "./aim.ts";
 import type { FaultKind, FaultTuning } from "./swarm.ts";
 
 /** The per-run inputs to {@link Scenario.build}. */
@@ -81,6 +81,8 @@ export interface Cluster<Impl> {
   readonly onClockRead?: (() => void) | undefined;
   /** Chooses faults for particular messages of the nodes. Unlike those of a script, they can be shrunk. */
   readonly aim?: FaultAim | undefined;
+  /** Chooses crashes for particular handlers of the nodes that aren't immune. They can be shrunk too. */
+  readonly aimCrash?: CrashAim | undefined;
   /** The nodes that are never crashed or paused at random. */
   readonly immuneNodes?: readonly NodeId[];
 }

@@ -154,7 +154,7 @@ export interface Adversary {
   ): Readonly<MessageFate> | undefined;
   /**
    * Returns the number of effects of the node's n-th handler call to apply before the node crashes, or
-   * `undefined` if it doesn't crash.
+   * `undefined` if it doesn't crash. `unsyncedCount` is the number of earlier writes that the node hasn't synced.
    */
   decideCrash(
     node: NodeId,
@@ -162,6 +162,7 @@ export interface Adversary {
     effectCount: number,
     ms: number,
     effects?: readonly Effect[],
+    unsyncedCount?: number,
   ): number | undefined;
   /**
    * Returns the downtime after the node's n-th crash, in ms. With 0, the node isn't restarted automatically.

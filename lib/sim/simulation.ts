@@ -4,7 +4,7 @@ import { ActorRegistry } from "./actor-registry.ts";
 import { EffectExecutor } from "./apply-effects.ts";
 import type { Clock } from "./clock.ts";
 import { type ComponentEvent, collectComponentEvents } from "./component-events.ts";
-import type { DiskImage } from "./disk.ts";
+import type { DiskImage, DiskWrite } from "./disk.ts";
 import { createEvent, EventQueue, type MutableSimEvent, type QueueEntry } from "./event-queue.ts";
 import type { Annotation, Effect, Failure, Invariant, Recorder, RowDetail, Violation } from "./events.ts";
 import { resolveViolation } from "./events.ts";
@@ -119,6 +119,11 @@ export class Simulation {
     return this.#actors.get(id).disk.durable;
   }
 
+  /** Returns the unsynced writes that a node's latest crash lost, oldest first. */
+  lostWrites(id: NodeId): readonly DiskWrite[] {
+    return this.#actors.get(id).disk.lost;
+  }
+
   /** Returns a node's object, or `undefined` if it is down or crashes in the current event. The caller must not modify it. */
   node(id: NodeId): AnyNode | undefined {
     const actor = this.#actors.get(id);
@@ -205,8 +210,16 @@ export class Simulation {
     const adversary = actor.createNode && this.#options.adversary;
     const ordered = actor.crashAfter;
     actor.crashAfter = undefined;
+    const unsyncedCount = actor.disk.unsynced.length;
     const crashAfter =
-      adversary?.decideCrash(actor.id, actor.handlerCount++, effects.length, this.now, effects) ?? ordered;
+      adversary?.decideCrash(
+        actor.id,
+        actor.handlerCount++,
+        effects.length,
+        this.now,
+        effects,
+        unsyncedCount,
+      ) ?? ordered;
     const applied = crashAfter === undefined ? effects : effects.slice(0, crashAfter);
     this.#runHash.mix(actor.index, order ^ this.now);
     this.#runHash.recorder?.effects?.(this.#runHash.currentRow, effects, applied.length);
