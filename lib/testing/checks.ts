@@ -1,6 +1,6 @@
 /* The checks that the three ways of running a description share. */
 
-import { agreement, historyInvariant, linearizable, never } from "#lib/check";
+import { agreement, historyInvariant, type LinearizableOptions, linearizable, never } from "#lib/check";
 import type { History, OperationOutcome } from "#lib/history";
 import {
   type Anomaly,
@@ -172,11 +172,16 @@ export function createInvariants(spec: ResolvedSpec): Invariant[] {
   return [...toInvariants(listActionProperties(spec), scope), ...overStates];
 }
 
-/** Creates the invariant that checks a history against the model at the end of a run. */
+/**
+ * Creates the invariant that checks a history against the model at the end of a run.
+ *
+ * @param options Can limit the checker's steps.
+ */
 export function createModelInvariant(
   model: UntypedModel,
   history: History<unknown, unknown>,
   anomaly = notLinearizable,
+  options: LinearizableOptions = {},
 ): Invariant {
-  return historyInvariant(anomaly, () => linearizable(history.operations, model));
+  return historyInvariant(anomaly, () => linearizable(history.operations, model, options));
 }

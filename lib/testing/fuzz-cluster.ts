@@ -44,7 +44,8 @@ export interface FuzzClusterOptions {
 
 /**
  * Runs a cluster many times under random faults, and checks each run against its description. The result is the same every time.
- * If the nodes use timers or clocks, some runs stretch the faults and the workload to outlast their timeouts. A pass prints and
+ * If the nodes use timers or clocks, some runs stretch the faults and the workload to outlast their timeouts. In about half of the
+ * runs, each node in `clients` has several callers at once, and some runs crash nodes between their writes. A pass prints and
  * returns a summary of what it exercised, which also says whether new requests were answered after the faults.
  *
  * @throws {@link ClusterFailure} with the shrunk run, its trace and its replay string, if a run fails.
@@ -76,15 +77,17 @@ function searchRuns(search: FuzzSearch, options: FuzzClusterOptions): FuzzSummar
   checkInteger(seed, "seed", 0);
   checkInteger(maxEvents, "maxEvents");
   checkInteger(runs, "runs");
+  let hardCount = 0;
   while (search.runs < runs && search.eventCount < maxEvents) {
     const { result, timing, group } = search.runNext((seed + search.runs) % 2 ** 53);
     const { failure } = result;
     if (failure && failure.kind !== "undecided") throw explainFailure(search, result, timing);
-    // A few such runs are only a gap, which the summary mentions.
-    if (failure && search.undecidedCount > Math.min(runs / 20, 25))
+    // A few such runs are only a gap, which the summary mentions. So are those with several callers, whose check gives up early.
+    if (failure && !timing.isConcurrent && ++hardCount > Math.min(runs / 20, 25))
       throw new MisuseError(`A history was too hard to check: ${failure.message}. ${undecidedAdvice}`);
-    // Some nondeterminism shows only under certain faults, so one repetition isn't enough.
-    if (group.runs % 10 === 0 || (group.runs <= 5 && group.scale === 1))
+    // Some nondeterminism shows only under certain faults, so one repetition isn't enough. An odd interval reaches runs with
+    // one caller and with several.
+    if (group.runs % 11 === 0 || (group.runs <= 5 && group.scale === 1))
       repeatRun(buildOwnScenario(search.spec, timing), result);
   }
   const failed = search.unrecovered.get("failed");
@@ -165,6 +168,7 @@ function rejectNondeterminism(first: RunResult): never {
 const readableFaultCount = 6;
 /** The limits of the search for a failure that shrinks better than the first. */
 const maxExtraEvents = 500_000;
+const maxExtraFailures = 10;
 const maxExtraShrinks = 3;
 
 /** Shrinks a failure. If it stays large, tries other seeds that violate the same rule, since some runs shrink much better. */
@@ -175,19 +179,26 @@ function minimize(scenario: Scenario<unknown>, failed: RunResult): RunResult {
     return shrink(scenario, undefined, repeatRun(scenario, result, new Trace()), { maxEvents }).result;
   };
   let best = shrinkRun(failed);
-  let eventCount = 0;
-  let shrinkCount = 0;
-  for (let i = 1; eventCount < maxExtraEvents && shrinkCount < maxExtraShrinks; i++) {
+  if (countFaults(best) <= readableFaultCount) return best;
+  for (const other of findSimilarFailures(scenario, failed).slice(0, maxExtraShrinks)) {
+    const shrunk = shrinkRun(other);
+    if (countFaults(shrunk) < countFaults(best)) best = shrunk;
     if (countFaults(best) <= readableFaultCount) break;
+  }
+  return best;
+}
+
+/** Returns runs with the following seeds that violate the same rule, shortest first. */
+function findSimilarFailures(scenario: Scenario<unknown>, failed: RunResult): RunResult[] {
+  const failures: RunResult[] = [];
+  let eventCount = 0;
+  for (let i = 1; eventCount < maxExtraEvents && failures.length < maxExtraFailures; i++) {
     const other = run(scenario, undefined, { seed: (failed.seed + i) % 2 ** 53 });
     eventCount += other.eventCount + 1;
     if (other.failure?.kind === "undecided") break;
-    if (other.failure?.anomaly.rule.id !== failed.failure?.anomaly.rule.id) continue;
-    const shrunk = shrinkRun(other);
-    shrinkCount++;
-    if (countFaults(shrunk) < countFaults(best)) best = shrunk;
+    if (other.failure?.anomaly.rule.id === failed.failure?.anomaly.rule.id) failures.push(other);
   }
-  return best;
+  return failures.sort((a, b) => a.eventCount - b.eventCount);
 }
 
 function countFaults({ injectedFaults = [] }: RunResult): number {

@@ -1,12 +1,21 @@
 import type { Operation } from "#lib/history";
-import { type FaultAim, type FaultKind, type RunResult, run, type Scenario } from "#lib/nemesis";
+import {
+  type CrashAim,
+  type FaultAim,
+  type FaultKind,
+  type RunResult,
+  run,
+  type Scenario,
+} from "#lib/nemesis";
 import { type Invariant, MisuseError, type NodeId, type Simulation, simulatorAnomalies } from "#lib/sim";
 import { SearchCoverage } from "./coverage.ts";
+import { OverlapCounter } from "./overlaps.ts";
 import { RecoveryCheck, type RecoveryOutcome } from "./recovery.ts";
 import type { ResolvedSpec } from "./resolve-spec.ts";
 import { TimerUsage } from "./timer-usage.ts";
 import { buildOwnScenario, type RunTiming } from "./timing.ts";
 import { assumedTimeoutMs, type TimingGroup, TimingSchedule } from "./timing-schedule.ts";
+import { TearCounter } from "./torn-writes.ts";
 
 /** A cluster counts as stuck once this many of its longest timeouts have passed. */
 const patienceInTimeouts = 20;
@@ -16,6 +25,8 @@ export class FuzzSearch {
   readonly spec: ResolvedSpec;
   readonly coverage: SearchCoverage;
   readonly timers = new TimerUsage();
+  readonly overlaps = new OverlapCounter();
+  readonly tears: TearCounter;
   readonly schedule: TimingSchedule;
   runs = 0;
   eventCount = 0;
@@ -23,8 +34,6 @@ export class FuzzSearch {
   completed = 0;
   /** The number of operations that were issued. */
   issuedCount = 0;
-  /** The number of operations that completed, and were issued while one that also completed was in progress. */
-  overlapCount = 0;
   /** The number of runs whose history was too hard to check. */
   undecidedCount = 0;
   /** Whether the description's `aim` has ever chosen a fault. */
@@ -43,14 +52,17 @@ export class FuzzSearch {
   constructor(spec: ResolvedSpec) {
     this.spec = spec;
     this.coverage = new SearchCoverage(spec);
-    this.schedule = new TimingSchedule(spec, this.timers);
+    this.tears = new TearCounter(spec);
+    this.schedule = new TimingSchedule(spec, this.timers, this.tears);
     this.unservedClients = new Set(spec.clients);
   }
 
   /** Makes the next run. `group` includes it. */
   runNext(seed: number): { result: RunResult; timing: RunTiming; group: TimingGroup } {
     const group = this.schedule.next();
-    let timing = { scale: group.scale, isRushed: group.isRushed, patienceSeconds: this.patienceSeconds };
+    const { scale, isRushed, isTearing } = group;
+    const isConcurrent = this.spec.workload !== undefined && group.runs % 2 === 1;
+    let timing = { scale, isRushed, isTearing, isConcurrent, patienceSeconds: this.patienceSeconds };
     let result = run(this.#buildObservedScenario(timing), undefined, { seed });
     if (this.isOnlySlow(result, timing)) {
       timing = this.addPatience(timing);
@@ -100,7 +112,10 @@ export class FuzzSearch {
           throw new MisuseError(
             `${event.node} set a timer, but has no method onTimer to handle it. Add one, or check its spelling.`,
           );
-        if (!this.coverage.isPaused) this.timers.observe(event);
+        if (this.coverage.isPaused) return undefined;
+        this.timers.observe(event);
+        this.overlaps.observe(event);
+        this.tears.observe(event, sim);
         return undefined;
       },
     };
@@ -110,6 +125,7 @@ export class FuzzSearch {
     return {
       ...scenario,
       build: (context) => {
+        this.overlaps.startRun();
         const recovery = new RecoveryCheck(this.spec, scenario, context);
         const { cluster } = recovery;
         const onEnd = (sim: Simulation) => {
@@ -120,6 +136,7 @@ export class FuzzSearch {
         return {
           ...cluster,
           aim,
+          aimCrash: this.#observeHandlers(cluster.aimCrash),
           onClockRead,
           invariants: [{ ...observer, onEnd }, ...(cluster.invariants ?? [])],
         };
@@ -135,6 +152,13 @@ export class FuzzSearch {
     };
   }
 
+  #observeHandlers(aimCrash: CrashAim | undefined): CrashAim {
+    return (effects, unsyncedCount) => {
+      this.tears.observeHandler(effects, unsyncedCount);
+      return aimCrash?.(effects, unsyncedCount);
+    };
+  }
+
   #record({ eventCount, completed, faultCounts, history, failure }: RunResult, group: TimingGroup): void {
     for (const totals of [this, group]) {
       totals.runs++;
@@ -144,19 +168,14 @@ export class FuzzSearch {
     group.maxRunEvents = Math.max(group.maxRunEvents, eventCount);
     for (const [kind, count] of faultCounts)
       this.faultCounts.set(kind, (this.faultCounts.get(kind) ?? 0) + count);
+    this.issuedCount += history?.operations.length ?? 0;
     if (failure?.kind === "undecided") this.undecidedCount++;
     else if (!failure) this.#recordHistory(history?.operations ?? []);
   }
 
   #recordHistory(operations: readonly Operation<unknown, unknown>[]): void {
     this.coverage.addHistory(operations);
-    this.issuedCount += operations.length;
-    let lastReturn = -1;
-    for (const { process, outcome, invokedAt, returnedAt = -1 } of operations) {
-      if (outcome !== "ok") continue;
-      this.unservedClients.delete(process);
-      if (invokedAt < lastReturn) this.overlapCount++;
-      lastReturn = Math.max(lastReturn, returnedAt);
-    }
+    this.overlaps.addRun(operations);
+    for (const { process, outcome } of operations) if (outcome === "ok") this.unservedClients.delete(process);
   }
 }

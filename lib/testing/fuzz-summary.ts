@@ -4,7 +4,7 @@ import type { FaultKind } from "#lib/nemesis";
 import { formatNumber, joinWords, pluralize } from "#lib/text";
 import { settleMs } from "./checks.ts";
 import type { FuzzSearch } from "./fuzz-search.ts";
-import { canStretch, getFaultsMs, getReachMs, scaleStep } from "./timing.ts";
+import { canStretch, canTear, getFaultsMs, getReachMs, scaleStep } from "./timing.ts";
 import { assumedTimeoutMs } from "./timing-schedule.ts";
 
 /** What a test that passed has exercised. */
@@ -29,6 +29,10 @@ export interface FuzzSummary {
 const minRunsForFaults = 20;
 /** A promise of Paxos that isn't synced, or a ballot that is reused after a crash, shows in one of some hundreds of rushed runs. */
 const thoroughRuns = 5000;
+/** A situation that arose less often than this was barely tried, since a bug shows in only a few of its occurrences. */
+const minTries = 20;
+/** Overlaps on one node are also rare if they are less than this share of the completed operations. */
+const minOverlapShare = 0.02;
 /** The faults that can keep a node from hearing anything for as long as they last. */
 const outageKinds: readonly FaultKind[] = ["partition", "one-way", "partial", "pause", "crash"];
 
@@ -85,10 +89,10 @@ export function summarize(
   hang: string | undefined,
   partialService: string | undefined,
 ): FuzzSummary {
-  const { spec, runs, eventCount, completed, faultCounts, schedule } = search;
+  const { spec, runs, eventCount, completed, faultCounts, schedule, overlaps, tears } = search;
   const work = spec.workload
     ? `${formatNumber(completed)} of ${pluralize(search.issuedCount, "operation")} completed, ` +
-      `and ${formatNumber(search.overlapCount)} overlapped an earlier one.`
+      `and ${formatNumber(overlaps.count)} overlapped an earlier one, ${formatNumber(overlaps.sameNodeCount)} of them on the same node.`
     : `${pluralize(completed, "message was", "messages were")} delivered.`;
   const counts = [...new Set([...spec.faults, ...faultCounts.keys()])].map(
     (kind) => `${kind} ${formatNumber(faultCounts.get(kind) ?? 0)}`,
@@ -100,6 +104,9 @@ export function summarize(
   const lines = [
     `Passed ${pluralize(runs, "run")}${warning ? caveat : ""}. ${work}`,
     `Faults: ${counts.join(", ") || "none"}.`,
+    ...(tears.isPossible
+      ? [`${pluralize(tears.count, "crash", "crashes")} kept only some of a handler's writes.`]
+      : []),
     ...(warning ? [warning] : describeRecovery(search)),
     ...(scale > 1
       ? [
@@ -142,7 +149,7 @@ function describeLongWait({ spec, schedule, timers, patienceSeconds }: FuzzSearc
 }
 
 function describeRushedRuns({ schedule, runs }: FuzzSearch): string[] {
-  const rushed = schedule.groups.find(({ isRushed }) => isRushed);
+  const rushed = schedule.groups.find(({ isRushed, isTearing }) => isRushed && !isTearing);
   if (!rushed || runs >= thoroughRuns) return [];
   const count = pluralize(rushed.runs, "run");
   return [
@@ -168,18 +175,39 @@ function listGaps(search: FuzzSearch): string[] {
     gaps.push(
       `No operation completed on ${joinWords([...unservedClients])}. If none should, list the other nodes in clients.`,
     );
-  if (spec.model && search.overlapCount === 0)
-    gaps.push(
-      spec.clients.length === 1
-        ? "No two operations overlapped, so no race between them was tried. Add a second node to clients or, " +
-            "to race calls inside one node, shorten timeoutMs and allow the fault delay."
-        : "No two operations overlapped, so no race between them was tried. If nodes answer at once, put the network before them.",
-    );
+  gaps.push(...describeRareOverlaps(search), ...describeRareTears(search));
   if (undecidedCount > 0)
     gaps.push(
       `${pluralize(undecidedCount, "history was", "histories were")} too hard to check. ${undecidedAdvice}`,
     );
   return [...gaps, ...search.coverage.listGaps()];
+}
+
+function describeRareOverlaps({ spec, overlaps, completed }: FuzzSearch): string[] {
+  const { count, sameNodeCount } = overlaps;
+  if (!spec.workload || sameNodeCount >= Math.max(minTries, completed * minOverlapShare)) return [];
+  const finding =
+    count === 0
+      ? "No two operations overlapped, so no race between them was tried."
+      : `Races inside a node were ${sameNodeCount === 0 ? "never" : "barely"} tried: ` +
+        `${pluralize(sameNodeCount, "operation")} overlapped an earlier one on the same node.`;
+  const advice =
+    spec.maxOperations === 1
+      ? "Raise maxOperations."
+      : "A node that answers at once has no such race, but if the real one waits for I/O, make yours wait too. " +
+        "Otherwise, allow more runs, or check that nodes answer requests that overlap.";
+  return [`${finding} ${advice}`];
+}
+
+function describeRareTears({ spec, tears }: FuzzSearch): string[] {
+  if (!tears.isPossible || tears.count >= minTries) return [];
+  const advice = canTear(spec)
+    ? "Allow more runs, or make the nodes write more often."
+    : "Remove faults.rates.crash, so that crashes can be aimed between the writes.";
+  return [
+    `Torn writes were ${tears.count === 0 ? "never" : "barely"} tried: ` +
+      `${pluralize(tears.count, "crash", "crashes")} kept only some of a handler's writes. ${advice}`,
+  ];
 }
 
 /** The advice for a history that was too hard to check. */

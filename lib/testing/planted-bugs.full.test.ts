@@ -11,6 +11,9 @@ import {
   type CounterInput,
   counter,
   fuzzCluster,
+  type Json,
+  type QueueInput,
+  queue,
   replicas,
 } from "./index.ts";
 
@@ -256,6 +259,36 @@ test.each<[string, (ms: number, bug: string) => object, number]>([
   expect(failure).toBeInstanceOf(ClusterFailure);
   const { message, details } = failure as ClusterFailure;
   expect(() => fuzzCluster(spec, { replay: details.replay ?? "" })).toThrow(message);
+});
+
+test("passes a queue, although several callers make some of its histories too hard to check", () => {
+  const server = () => ({
+    items: [] as Json[],
+    onMessage(ctx: Context<unknown>, from: string, { id, input }: { id: number; input: QueueInput }) {
+      if (input.type === "enqueue") this.items.push(input.value);
+      ctx.send(from, {
+        type: "Reply",
+        id,
+        output: input.type === "dequeue" ? (this.items.shift() ?? null) : null,
+      });
+    },
+  });
+  const gateway = () => ({
+    onMessage: (ctx: Ctx, from: string, message: Message) => ctx.send(from === app ? "server" : app, message),
+  });
+  const { gaps } = fuzzCluster(
+    {
+      nodes: { server, ...replicas(2, gateway) },
+      clients: ["n1", "n2"],
+      workload: ({ random, unique }): QueueInput =>
+        random.chance(0.7) ? { type: "enqueue", value: unique } : { type: "dequeue" },
+      model: queue,
+      faults: ["reorder"],
+      maxOperations: 12,
+    },
+    { runs: 20 },
+  );
+  expect(gaps.join()).toContain("histories were too hard to check");
 });
 
 test("finds a missing margin for drift, which the defaults miss, once every run has drift and partitions", () => {

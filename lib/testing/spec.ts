@@ -93,7 +93,8 @@ export interface ClusterSpec<
   /** Returns the input of the next operation, as JSON. Leave it out if the nodes act on their own. */
   readonly workload?: ((context: WorkloadContext) => NoInfer<Input>) | undefined;
   /**
-   * The nodes that get requests. Each has one client, which waits for an answer or a timeout before its next request.
+   * The nodes that get requests. Each has a client, which waits for an answer or a timeout before its next request. In about half
+   * of the runs of `fuzzCluster`, a client has up to four callers, and so that many requests in progress at once.
    *
    * @default All nodes.
    */

@@ -1,11 +1,13 @@
 import type { ResolvedSpec } from "./resolve-spec.ts";
 import type { TimerUsage } from "./timer-usage.ts";
-import { canRush, canStretch, getReachMs, scaleStep } from "./timing.ts";
+import { canRush, canStretch, canTear, getReachMs, scaleStep } from "./timing.ts";
+import type { TearCounter } from "./torn-writes.ts";
 
 /** The runs that a search has made with one timing. */
 export interface TimingGroup {
   readonly scale: number;
   readonly isRushed: boolean;
+  readonly isTearing: boolean;
   runs: number;
   eventCount: number;
   /** The number of events in the longest run. */
@@ -30,10 +32,12 @@ export class TimingSchedule {
   readonly groups: TimingGroup[] = [createGroup(1)];
   readonly #spec: ResolvedSpec;
   readonly #timers: TimerUsage;
+  readonly #tears: TearCounter;
 
-  constructor(spec: ResolvedSpec, timers: TimerUsage) {
+  constructor(spec: ResolvedSpec, timers: TimerUsage, tears: TearCounter) {
     this.#spec = spec;
     this.#timers = timers;
+    this.#tears = tears;
     if (canRush(spec)) this.groups.unshift({ ...createGroup(1), isRushed: true });
   }
 
@@ -51,6 +55,8 @@ export class TimingSchedule {
   /** Returns the group of the next run, to which the caller must add that run. */
   next(): TimingGroup {
     if (this.#shouldClimb()) this.groups.push(createGroup(this.longest.scale * scaleStep));
+    if (this.#shouldStartTearing())
+      this.groups.unshift({ ...createGroup(1), isRushed: true, isTearing: true });
     const runs = this.groups.reduce((sum, group) => sum + group.runs, 0);
     const candidates = this.groups
       .map((group) => ({ group, weight: this.#weigh(group) }))
@@ -72,6 +78,10 @@ export class TimingSchedule {
     return isNeeded && runs > 0 && !this.isAtLimit && canStretch(this.#spec, scale * scaleStep);
   }
 
+  #shouldStartTearing(): boolean {
+    return this.#tears.isPossible && canTear(this.#spec) && !this.groups.some(({ isTearing }) => isTearing);
+  }
+
   /** Most runs go to the unstretched faults, which find races, and to the scales that just outlast some timer. */
   #weigh({ scale, isRushed }: TimingGroup): number {
     if (scale === 1) return isRushed ? 3 : 4;
@@ -81,5 +91,5 @@ export class TimingSchedule {
 }
 
 function createGroup(scale: number): TimingGroup {
-  return { scale, isRushed: false, runs: 0, eventCount: 0, maxRunEvents: 0, completed: 0 };
+  return { scale, isRushed: false, isTearing: false, runs: 0, eventCount: 0, maxRunEvents: 0, completed: 0 };
 }

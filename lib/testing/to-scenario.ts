@@ -11,6 +11,7 @@ import {
   parseAnswer,
   settleMs,
 } from "./checks.ts";
+import { type ClientPlan, ConcurrentCallers } from "./concurrent-callers.ts";
 import { type ResolvedSpec, resolveSpec } from "./resolve-spec.ts";
 import type { ClusterSpec, NodeFactories } from "./spec.ts";
 import { checkFunction, checkKeys, rejectValue } from "./validation.ts";
@@ -24,7 +25,8 @@ export interface SpecAnomalies {
 }
 
 /**
- * Turns a description into a scenario, for a chapter's suite or for `#lib/nemesis`. Unlike `fuzzCluster`, it never stretches time.
+ * Turns a description into a scenario, for a chapter's suite or for `#lib/nemesis`. Unlike `fuzzCluster`, it never stretches time,
+ * gives a node several callers, or aims crashes at writes.
  *
  * @param name The chapter number and a name, such as "05/move".
  * @throws `MisuseError` if the description is malformed or checks nothing.
@@ -49,6 +51,11 @@ export function toScenario<Impl = undefined>(
 const thinkTimesMs = [20, 60, 300];
 /** Each run picks one of these shares of `maxOperations`. Short runs shrink better, and long ones reach deeper. */
 const workloadShares = [0.2, 0.5, 1];
+/**
+ * The steps that the checker gets for a history with several callers on a node. Most need few. Those of a queue can need
+ * exponentially many, so the time is better spent on other runs.
+ */
+const concurrentBudget = 20_000;
 
 /** What distinguishes the scenarios of one description. */
 export interface ScenarioVariation {
@@ -57,6 +64,8 @@ export interface ScenarioVariation {
   readonly settleMs?: number;
   /** `"bursts"` spreads the workload over a long fault phase, and `"rush"` gives every run all its operations, with short pauses. */
   readonly pace?: "bursts" | "rush" | undefined;
+  /** Whether each node in `clients` has several callers, instead of one. Such a run has all its operations. */
+  readonly isConcurrent?: boolean;
 }
 
 /** Does the work of {@link toScenario}, for a description that has been validated. */
@@ -77,15 +86,19 @@ export function buildScenario(
 function buildCluster(
   spec: ResolvedSpec,
   context: ScenarioContext,
-  { anomalies = {}, pace }: ScenarioVariation,
+  variation: ScenarioVariation,
   endMs: number,
 ): Cluster<unknown> {
   const { ids, nodes, model, immuneNodes } = spec;
+  const { anomalies = {}, isConcurrent } = variation;
   const history = new History<unknown, unknown>();
-  const clients = new Map(spec.clients.map((id) => [id, createClient(id, spec, context, history, pace)]));
+  const clients = new Map(
+    spec.clients.map((id) => [id, createClient(id, spec, context, history, variation)]),
+  );
   const chains = new ChainMonitor(spec.tuning.timeScale);
   const invariants = [chains, ...createInvariants(spec)];
-  if (model) invariants.push(createModelInvariant(model, history, anomalies.model));
+  const limits = isConcurrent ? { budget: concurrentBudget } : {};
+  if (model) invariants.push(createModelInvariant(model, history, anomalies.model, limits));
   const aim = spec.aim?.(context.random("the aim")) as FaultAim | undefined;
   if (spec.aim) checkFunction(aim, "the result of aim", "({ message }) => …");
   let sim: Simulation;
@@ -125,22 +138,24 @@ function createClient(
   spec: ResolvedSpec,
   context: ScenarioContext,
   history: History<unknown, unknown>,
-  pace: ScenarioVariation["pace"],
+  { pace, isConcurrent }: ScenarioVariation,
 ) {
   const { clients, maxOperations, timeoutMs, faultsMs } = spec;
   // All clients of a run draw the same values from this stream.
   const shared = context.random("the pace");
-  const operationCount = Math.ceil(maxOperations * (pace === "rush" ? 1 : shared.pick(workloadShares)));
+  const operationCount = Math.ceil(
+    maxOperations * (pace === "rush" || isConcurrent ? 1 : shared.pick(workloadShares)),
+  );
   const thinkMs = shared.pick(pace === "rush" ? thinkTimesMs.slice(0, 1) : thinkTimesMs);
   const startTimesMs = pace === "bursts" ? drawBursts(shared, operationCount, faultsMs) : undefined;
   // The leading digits of a value tell which client wrote it.
   const firstValue = Number(`${clients.indexOf(node) + 1}e${String(maxOperations).length}`);
-  return new SequentialClient<unknown, unknown, unknown>({
+  const plan: ClientPlan = {
     process: node,
     history,
     random: context.random(node),
     thinkMs,
-    ...(startTimesMs && { getStartMs: (index: number) => startTimesMs[index] ?? 0 }),
+    getStartMs: (index) => startTimesMs?.[index] ?? 0,
     timeoutMs,
     shouldIssue: (index) => context.shouldIssue(node, index),
     next(index, random, nowMs) {
@@ -151,6 +166,10 @@ function createClient(
         rejectValue(input, "the result of workload", 'an input, as in () => ({ type: "read" })');
       return copyAndFreeze(input, "The workload returned", () => `for ${node}`);
     },
+  };
+  if (isConcurrent) return new ConcurrentCallers(plan, context);
+  return new SequentialClient<unknown, unknown, unknown>({
+    ...plan,
     request: ({ id, input }) => ({ to: node, message: { type: "Request", id, input } }),
     response(message, { id }) {
       const answer = parseAnswer(message);

@@ -44,7 +44,7 @@ export function listOperationTopics(operations: readonly AnyOperation[]): string
 
 /** Returns the lines of an operation's request and reply. A client may send several at once, so topics break ties. */
 export function findOperationLines(
-  { process, invokedMs, returnedMs }: AnyOperation,
+  { id, input, process, invokedMs, returnedMs }: AnyOperation,
   trace: Trace,
   lines: readonly EventLine[],
   topics: LineTopics,
@@ -62,6 +62,9 @@ export function findOperationLines(
   const replies = lines.filter(
     ({ row }) => row.kind === "message" && row.ms === returnedMs && isClient(row.actor),
   );
+  // The messages of `#lib/testing` carry the operation's ID, which leaves no tie.
+  const exact = requests.find(({ row }) => matchesPattern(row.payload, { type: "Request", id, input }));
+  if (exact) return [exact, ...replies.filter(({ row }) => matchesPattern(row.payload, { id })).slice(0, 1)];
   const request = findMostRelevant(requests.toReversed(), topics);
   const measureOverlap = (reply: EventLine) => (request ? topics.measureOverlap(request, reply) : 0);
   const [reply] = replies.sort((a, b) => measureOverlap(b) - measureOverlap(a));
