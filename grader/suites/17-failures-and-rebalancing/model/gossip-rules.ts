@@ -145,7 +145,8 @@ export class GossipRules {
     const count = this.#sendCounts.get(text) ?? 0;
     if (count >= retransmitLimit) return;
     const anomaly = anomalies.missingGossip.of(id);
-    const complaint = `${describe()}. Expected ${text}, which it has gossiped ${pluralize(count, "time")} with a retransmitLimit of ${retransmitLimit}`;
+    const times = pluralize(count, "time");
+    const complaint = `${describe()}. Expected ${text}, which it has gossiped ${times} with a retransmitLimit of ${retransmitLimit}`;
     if (!this.#node.mayBeHoldingMessages) fail(anomaly, complaint);
     const isMet = () => this.#getView(id).isUnknown || (this.#sendCounts.get(text) ?? 0) >= retransmitLimit;
     this.#node.expectWithin(0, isMet, anomaly, () => complaint);
