@@ -7,7 +7,7 @@ import type { TraceColumns } from "#lib/trace";
 import { toVisibleText } from "./visible-text.ts";
 
 /** Formats an event's description, such as `Put key = x`, with its name in bold and its field names muted. */
-export function EventText({ text }: { text: string }) {
+function EventText({ text }: { text: string }) {
   const visible = toVisibleText(text);
   if (visible.startsWith("✗")) return <span class="event-fault">{visible}</span>;
   const [name, ...pieces] = visible.split(/( [\w/.-]{1,80} =)(?= )/);

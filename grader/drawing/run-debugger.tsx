@@ -170,6 +170,8 @@ function useKeys(root: RefObject<HTMLElement | null>, move: (key: string) => voi
       const { key, ctrlKey, metaKey, altKey } = event;
       const target = event.target as HTMLElement;
       if (ctrlKey || metaKey || altKey || !(target === document.body || element.contains(target))) return;
+      // Closing the workbench only hides the debugger, and the keys then belong to the page.
+      if (element.clientWidth === 0) return;
       // In the search field most keys edit the query, and in the details some of them scroll.
       const keys =
         target === search

@@ -91,8 +91,8 @@ describeBook("the workbench on a small laptop", () => {
       await page.locator("[data-opens=hints]:focus").waitFor();
 
       await getButton("See the run").press("Enter");
-      await page.locator("#results:focus .player").waitFor();
-      const findBottom = 'document.querySelector("#results .player").getBoundingClientRect().bottom';
+      await page.locator("#results:focus-within .run-debugger").waitFor();
+      const findBottom = 'document.querySelector("#results .run-debugger").getBoundingClientRect().bottom';
       await expect.poll(() => page.evaluate(findBottom), { timeout: 60_000 }).toBeLessThanOrEqual(720);
       await expectAtMostControls(22);
       await expect.poll(() => listSeriousViolations(page, "#workspace")).toEqual([]);

@@ -73,9 +73,9 @@ export function followText(): void {
   let linkedHash: string | undefined;
   onTextLink((link) => {
     if (!hasRoomForBoth()) return closeWorkbench();
-    if (link === wayBack || !link.closest(".page") || link.closest(".pager")) return;
-    linkedHash = link.hash;
-    if (showsExercise()) wayBack.href = `#${getOpenPassage()?.id}`;
+    const isFromText = link !== wayBack && link.closest(".page") && !link.closest(".pager");
+    linkedHash = isFromText ? link.hash : undefined;
+    if (isFromText && showsExercise()) wayBack.href = `#${getOpenPassage()?.id}`;
   });
   // This captures the click, since the button's own listener would open the workbench again.
   document.getElementById("write")?.addEventListener(

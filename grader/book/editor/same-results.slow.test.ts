@@ -81,8 +81,8 @@ async function checkScriptedFailure(page: Page): Promise<void> {
 /** The nodes of this run are ours, so none of its events has a line in the editor. */
 async function checkMisjudgedRun(page: Page): Promise<void> {
   await selectFailure(page, /gives one attempt to two workers/);
-  await page.locator("#results .player").waitFor();
-  await expect.poll(() => page.locator("#results").innerText()).toMatch(/no invariant of yours objected/);
+  await page.locator("#results .run-debugger").waitFor();
+  await expect.poll(() => page.locator("#outcome").innerText()).toMatch(/no invariant of yours objected/);
 }
 
 async function checkModelFailure(page: Page): Promise<void> {
@@ -109,8 +109,8 @@ async function checkModelFailure(page: Page): Promise<void> {
 /** Steps back through a run by keyboard, until it has seen a send, on a line that does just that and is among those that ran. */
 async function checkClusterFailure(page: Page): Promise<void> {
   await selectFailure(page, /under random faults/);
-  const timeline = page.locator("#results").getByRole("slider", { name: "Timeline" });
-  const readStep = async () => Number(/\d+/.exec((await timeline.getAttribute("aria-valuetext")) ?? "")?.[0]);
+  const selected = page.locator("#results").getByRole("option", { selected: true });
+  const readStep = async () => Number((await selected.getAttribute("id"))?.slice("event-".length));
   let send: string | undefined;
   for (let step = await readStep(); send === undefined; step--) {
     expect(step, "steps that send").toBeGreaterThan(1);
@@ -215,7 +215,7 @@ describeBook("the browser and the CLI give the same verdict", () => {
     await expect
       .poll(async () => (await notices.allInnerTexts()).join())
       .toMatch(/chapter 05.*12\.2, so we graded 19\.1 on the built-in/);
-    await page.locator("#results .player").waitFor();
+    await page.locator("#results .run-debugger").waitFor();
   });
 
   const sample = ["01-first-node", "05-partitioning", "12-raft"];
@@ -237,8 +237,8 @@ describeBook("the browser and the CLI give the same verdict", () => {
       await chooseFromMenu(page, "All tests");
       for (const item of await page.locator(".checklist .failed > button").all()) {
         await item.click();
-        await page.locator("#results :is(.player, .call-list)").waitFor();
-        if (await page.locator("#results .player").isVisible()) break;
+        await page.locator("#results :is(.run-debugger, .call-list)").waitFor();
+        if (await page.locator("#results .run-debugger").isVisible()) break;
         await chooseFromMenu(page, "All tests");
       }
       await poll(() =>
@@ -261,7 +261,7 @@ describeBook("the browser and the CLI give the same verdict", () => {
     const marksAtOpening = await readLines(page, "current");
     expect(marksAtOpening).toEqual([]);
     await page.getByRole("button", { name: "See the run" }).click();
-    await expect.poll(() => page.locator("#results .player").innerText()).toMatch(/crashes/);
+    await expect.poll(() => page.locator("#results .run-debugger").innerText()).toMatch(/crashes/);
     await expect
       .poll(() => page.locator("#results .cause").innerText())
       .toContain("With a sync after it, the run passes.");

@@ -29,7 +29,7 @@ const commonChunk = {
 };
 const playerChunk = {
   name: "player",
-  test: /[\\/]drawing[\\/](player[\\/]player|event-list|find-scene)\.tsx?$/,
+  test: /[\\/]drawing[\\/](player[\\/]player|event-excerpt|find-scene)\.tsx?$/,
 };
 /** Each of these has a kilobyte or two, and the figures of most chapters use several. */
 const figurePartsChunk = {

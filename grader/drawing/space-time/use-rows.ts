@@ -67,7 +67,7 @@ export function useRows(events: readonly DiagramEvent[], options: RowOptions) {
     setExpandCount(expandCount + 1);
   };
   const hasGaps = opening.size < events.length;
-  return { rows, lineCount, hasGaps, matches, query, setQuery, showsAll, setShowsAll, expand };
+  return { rows, hasGaps, matches, query, setQuery, showsAll, setShowsAll, expand };
 }
 
 function chooseOpeningEvents(
