@@ -257,7 +257,7 @@ export const brokerScenarios = {
       });
     },
   }),
-  /** A client repeats its appends a week later. The brokers are paused meanwhile, since their heartbeats would take too long to simulate. */
+  /** A client repeats its appends a week later. The brokers pause meanwhile, as their heartbeats would take too long to simulate. */
   logLateRetry: scenario<Exercise>({
     name: "03/log-late-retry",
     faultsMs: 0,
