@@ -25,15 +25,19 @@ export function revealLinkedBlock(): Element | undefined {
   return target ?? undefined;
 }
 
+/** Gives the workbench the role of the page's <main> while it hides that: on a narrow screen, or with a panel open. */
+export function updateLandmark(): void {
+  const workspace = document.querySelector("#workspace") as HTMLElement;
+  workspace.role = !hasRoomForBoth() || workspace.querySelector("#panel") ? "main" : null;
+}
+
 /** Changes the layout, which reflows or hides the text, and keeps a block of it in place. */
 function setOpen(isOpen: boolean, block = findBlockInView()): void {
   if (isOpen === isWorkbenchOpen()) return;
   if (block) anchor = { block, top: block.getBoundingClientRect().top };
   document.body.classList.toggle("writing", isOpen);
-  const workspace = document.querySelector("#workspace") as HTMLElement;
-  workspace.hidden = !isOpen;
-  // The page's <main> is hidden with the text.
-  workspace.role = hasRoomForBoth() ? null : "main";
+  (document.querySelector("#workspace") as HTMLElement).hidden = !isOpen;
+  updateLandmark();
   document.getElementById("write")?.replaceChildren(isOpen ? "Lesson" : "Editor");
   updateArrows();
   if (anchor?.block.getClientRects().length)

@@ -1,7 +1,7 @@
 /* Whatever is too long to go below the code takes the lesson's place. */
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { PartRubric } from "#engine/course/rubric.ts";
-import { hasRoomForBoth } from "./layout.ts";
+import { updateLandmark } from "./layout.ts";
 import { Checklist, CurrentHints } from "./results/checklist.tsx";
 import { Comparison } from "./results/comparison.tsx";
 import { ResultsPane } from "./results/results-pane.tsx";
@@ -30,6 +30,7 @@ export function Panel(model: WorkbenchModel) {
   const body = useRef<HTMLElement>(null);
   const previous = useRef(panel);
   useLayoutEffect(() => {
+    updateLandmark();
     if (panel) body.current?.focus();
     else if (previous.current && document.activeElement === document.body) {
       const opener = document.querySelector<HTMLElement>(`[data-opens="${previous.current}"]`);
@@ -50,8 +51,7 @@ export function Panel(model: WorkbenchModel) {
     onKeyframe: model.showKeyframe,
   };
   return (
-    // The panel hides the page's main element, and takes over its role. On a narrow screen, the whole workbench has done so.
-    <div id="panel" role={hasRoomForBoth() ? "main" : undefined}>
+    <div id="panel">
       <WorkbenchHeading part={part} />
       <div class="bar">
         <button type="button" class="plain" onClick={() => showPanel(undefined)}>
