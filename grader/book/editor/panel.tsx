@@ -19,7 +19,10 @@ const titles: { readonly [name in PanelName]: string } = {
 export function Panel(model: WorkbenchModel) {
   const { workspace, panel, grading, selection, showPanel } = model;
   const { part } = selection;
-  const takeover = useTakeoverSlot(part.part, grading.kind === "running" || panel !== "run");
+  const takeover = useTakeoverSlot(
+    part.part,
+    (grading.kind === "running" && !grading.result) || panel !== "run",
+  );
   const body = useRef<HTMLElement>(null);
   const previous = useRef(panel);
   useLayoutEffect(() => {
