@@ -159,7 +159,7 @@ describe("Step 2: Sloppy quorums", () => {
       const replicas = nodes.slice(0, replicaCount);
       const fallbacks = nodes.slice(replicaCount);
       const responded = random.list(0, nodes.length, () => random.pick(nodes));
-      const silent = replicas.filter((node) => !responded.includes(node));
+      const silent = replicas.filter((candidate) => !responded.includes(candidate));
       const pairs = exercise.assignFallbacks([...replicas], [...responded], [...fallbacks]);
       const situation =
         `the replicas are [${replicas.join(", ")}], the responders [${responded.join(", ")}], ` +

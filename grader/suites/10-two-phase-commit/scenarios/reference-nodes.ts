@@ -141,7 +141,7 @@ export class ReferenceParticipant {
 
   onTimer(ctx: ReferenceContext, id: string): void {
     const record = ctx.disk.get<TransactionRecord>(id);
-    if (record?.state !== "prepared") return;
+    if (record === undefined || record.state !== "prepared") return;
     ctx.send(record.coordinator, { type: "Inquire", id });
     this.scheduleInquiry(ctx, id);
   }
@@ -162,7 +162,7 @@ export class ReferenceParticipant {
 
   finish(ctx: ReferenceContext, id: TransactionId, state: "commit" | "abort"): void {
     const record = ctx.disk.get<TransactionRecord>(id);
-    if (record?.state !== "prepared") return;
+    if (record === undefined || record.state !== "prepared") return;
     ctx.disk.set(id, { ...record, state });
     if (state === "commit") ctx.disk.sync();
     ctx.cancelTimer(id);

@@ -29,7 +29,7 @@ export class IdempotentServer implements Node<ServerMessage, "Flush"> {
   /** The replies that depend on the batch. */
   held: { to: NodeId; reply: Reply }[] = [];
 
-  onMessage(ctx: Ctx, from: NodeId, message: ServerMessage): void {
+  onMessage(ctx: Ctx, from: NodeId, message: ServerMessage) {
     if (message.type === "Read") this.onRead(ctx, from, message);
     else if (message.type === "Add") this.onAdd(ctx, from, message);
   }

@@ -15,7 +15,7 @@ export class Server implements Node<ServerMessage, "Sync"> {
   /** The replies that depend on those writes. */
   held: { to: NodeId; reply: Reply }[] = [];
 
-  onMessage(ctx: Ctx, from: NodeId, message: ServerMessage): void {
+  onMessage(ctx: Ctx, from: NodeId, message: ServerMessage) {
     if (message.type !== "Add" && message.type !== "Read") return;
     const reply = this.execute(ctx, message);
     // Reads and rejections write nothing, but they too reveal the counter.

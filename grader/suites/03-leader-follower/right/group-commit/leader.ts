@@ -129,7 +129,7 @@ export class Leader implements Node<StreamMessage, "commit"> {
   /** Shortens a long log. The snapshot is durable before any entry goes. */
   #compact(ctx: LeaderContext): void {
     const { log } = ctx.disk;
-    const { retainedEntries } = this.#config;
+    const retainedEntries = this.#config.retainedEntries;
     if (log.end - log.first <= 2 * retainedEntries) return;
     const cut = log.end - retainedEntries;
     ctx.disk.set("table", tableAt(ctx.disk, cut));

@@ -37,8 +37,8 @@ export function loadMaxCounter(ctx: ReplicaContext): number {
 }
 
 /** Strips a message down to the row that it carries. */
-export function toRow({ key, version, value }: Row): Row {
-  return { key, version, value };
+export function toRow(carrier: Row): Row {
+  return { key: carrier.key, version: carrier.version, value: carrier.value };
 }
 
 /** The writes since the last sync, and the messages that wait for them. */

@@ -144,12 +144,12 @@ export class Participant implements Node<ParticipantMessage, ParticipantTimer> {
     if (record?.state !== "prepared") return;
 
     const accounts = new Map<string, Account>();
-    for (const action of record.work) {
-      if (action.op !== "add") continue;
-      const { balance } = this.#readAccount(ctx, action.account)!;
-      accounts.set(action.account, {
-        balance: balance + action.amount,
-        ref: action.ref,
+    for (const step of record.work) {
+      if (step.op !== "add") continue;
+      const { balance } = this.#readAccount(ctx, step.account)!;
+      accounts.set(step.account, {
+        balance: balance + step.amount,
+        ref: step.ref,
       });
     }
     ctx.cancelTimer({ type: "InquiryTimeout", id });

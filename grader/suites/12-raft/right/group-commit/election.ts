@@ -66,11 +66,11 @@ export function startElection(raft: Raft, ctx: Ctx): void {
   raft.role = "candidate";
   raft.votedFor = ctx.self;
   raft.votes = [ctx.self];
-  const request: RequestVote = {
+  const request = {
     type: "RequestVote",
     term: raft.term,
     ...lastEntry(ctx),
-  };
+  } satisfies RequestVote;
   for (const member of otherMembers(raft, ctx)) sendWhenDurable(raft, ctx, member, request);
 }
 

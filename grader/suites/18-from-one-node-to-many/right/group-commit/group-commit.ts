@@ -34,7 +34,7 @@ export class GroupCommit {
   flush(ctx: Ctx): void {
     ctx.disk.sync();
     this.#unsynced.clear();
-    const waiting = this.#waiting;
+    const waiting = this.#waiting.slice();
     this.#waiting = [];
     for (const action of waiting) action(ctx);
   }
