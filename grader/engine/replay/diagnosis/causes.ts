@@ -20,6 +20,8 @@ import { rerunTrial, type TrialRun, testRepair } from "./trials.ts";
 /** A cause whose repair fixes the failing run, and the other tests whose failures the same repair fixes. */
 export interface ConfirmedCause extends ShownCause {
   readonly fixedTests: readonly number[];
+  /** Returns the tests that the repair fixes among another sample of runs. */
+  findFixedTests(trials: readonly TrialRun[]): Promise<readonly number[]>;
 }
 
 /** The number of handler calls before the failure in which to look for a cause. */
@@ -78,7 +80,9 @@ export async function findCause(
       isConfirmed,
       ...(event && { event }),
     };
-    return { cause, rows: repair.rows.map(({ number }) => number), fixedTests };
+    const findFixedTests = async (sample: readonly TrialRun[]) =>
+      (await testOnPart(repair, primary, sample)).fixedTests;
+    return { cause, rows: repair.rows.map(({ number }) => number), fixedTests, findFixedTests };
   }
   return undefined;
 }

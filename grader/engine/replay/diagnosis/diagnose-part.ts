@@ -9,7 +9,7 @@ import { WorkBudget } from "../work-budget.ts";
 import { type ConfirmedCause, findCause, findForbiddenSend } from "./causes.ts";
 import type { PartObservations } from "./clues.ts";
 import { CodeMap } from "./code-map.ts";
-import type { Diagnosis, DiagnosisRequest } from "./request.ts";
+import { type Diagnosis, type DiagnosisRequest, omitLaterTests } from "./request.ts";
 import { SuspectRanking } from "./suspects.ts";
 import { createPrimaryTrial, sampleTrials, type TrialRun } from "./trials.ts";
 
@@ -65,8 +65,9 @@ async function investigate(
   shrunk: Diagnosis,
 ): Promise<Diagnosis> {
   const { effort = 1, postponesRanking, ignoredSettings } = request;
+  const upToStep = limitToStep(request);
   let sampled: Promise<TrialRun[]> | undefined;
-  const getTrials = () => (sampled ??= sampleTrials(request, effort * budgets.sampling));
+  const getTrials = () => (sampled ??= sampleTrials(upToStep, effort * budgets.sampling));
   const repeatable = run?.simulatedRun ?? run;
   const primary = run
     ? await createPrimaryTrial(shrunk.primary, { ...run, repeat: repeatable?.repeat }, budgets.causes)
@@ -79,23 +80,46 @@ async function investigate(
   // A forbidden send is shown if its function is the prime suspect by far, so that ranking can't wait.
   const isPostponed = postponesRanking && !send;
   if (isPostponed && !confirmed) return { ...shrunk, tests: { [shrunk.primary]: { isUnranked: true } } };
-  const trials = await getTrials();
-  const observations = { request, thrownAt, code, primary, trace: run?.trace, trials };
-  const ranking = isPostponed ? undefined : new SuspectRanking(observations);
-  const [first] = ranking?.functions ?? [];
+  const observe = (tested: DiagnosisRequest, trials: readonly TrialRun[]): PartObservations => {
+    return { request: tested, thrownAt, code, primary, trace: run?.trace, trials };
+  };
+  const [first] = send ? new SuspectRanking(observe(upToStep, await getTrials())).functions : [];
   const isSenderSuspected =
     send && first && first.probability >= minConfidence && first.owner === code.findFunction(send.cause);
+  const needsLaterTests = !postponesRanking && request.stepEnd !== undefined;
+  const trials = await (needsLaterTests ? sampleTrials(request, effort * budgets.sampling) : getTrials());
+  const observations = observe(request, trials);
+  const ranking = isPostponed ? undefined : new SuspectRanking(observations);
   const shown = confirmed ?? (isSenderSuspected ? send : undefined);
   const explained = confirmed ? repeatable : run;
+  const fixedLater =
+    needsLaterTests && confirmed?.cause.isConfirmed ? await confirmed.findFixedTests(trials) : [];
+  const isLater = (test: number) => test > (request.stepEnd ?? Infinity);
+  const withLater = confirmed && {
+    ...confirmed,
+    fixedTests: [...confirmed.fixedTests, ...fixedLater.filter(isLater)],
+  };
   const tests = request.tests
     .filter(({ hasFailed }) => hasFailed)
-    .map((test) => [test.index, diagnoseTest(test.index, observations, ranking, confirmed)]);
+    .map((test) => [test.index, diagnoseTest(test.index, observations, ranking, withLater)]);
   const evidence = ranking?.listProbes().map(({ probe: { file, line }, clues }) => ({ file, line, clues }));
   return {
     ...shrunk,
     ...(explained && shown && { report: buildFailureReport({ ...explained, ignoredSettings }, shown) }),
     tests: Object.fromEntries(tests),
     ...(request.includesEvidence && evidence && { evidence }),
+  };
+}
+
+/**
+ * Returns a request for the tests that a cause rests on. A first step may have only one, which is too little to confirm a
+ * repair. The next one is then sampled too, as a test that may have failed, whether or not it has been graded.
+ */
+function limitToStep(request: DiagnosisRequest): DiagnosisRequest {
+  const { tests } = omitLaterTests(request);
+  return {
+    ...request,
+    tests: request.stepEnd === 0 ? [...tests, { index: 1, id: "", hasFailed: true }] : tests,
   };
 }
 

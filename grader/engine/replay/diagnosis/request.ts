@@ -1,10 +1,11 @@
 /* The input and the output of a diagnosis. The grader's process and the page use this file, so it runs no submission. */
 
-import { listPartFiles } from "#engine/course/rubric.ts";
+import { getStepNumber, listPartFiles } from "#engine/course/rubric.ts";
 import { commonAnomalies } from "#engine/course/rules.ts";
 import { isLayerBlamed, listReplacedLayers } from "#engine/runner/layer-findings.ts";
 import {
   canRerun,
+  findCurrentStep,
   findPrimaryFailure,
   isClusterFailure,
   listOpenTests,
@@ -34,6 +35,11 @@ export interface DiagnosisRequest {
     readonly hasFailed: boolean;
     readonly replay?: string | undefined;
   }[];
+  /**
+   * If a numbered step failed, the position of its last test. The report doesn't depend on how the tests after it ended,
+   * so the failure can be explained before they are graded.
+   */
+  readonly stepEnd?: number;
   /** The failures that could be the primary one, best first. A later one is used if its run is much shorter. */
   readonly candidates: readonly { readonly index: number; readonly replay: string }[];
   /** Scales the budgets for ranking suspects. With 0, the failure is only shrunk. It defaults to 1. */
@@ -76,6 +82,8 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
     .filter(isAlike)
     .sort((a, b) => Number(isClusterFailure(a)) - Number(isClusterFailure(b)));
   const isRunaway = ({ outcome }: TestVerdict) => outcome.anomaly?.name === commonAnomalies.runawayLoop.name;
+  const { heading = "", tests: ofStep = [] } = findCurrentStep(part) ?? {};
+  const stepEnd = part.tests.findLastIndex(({ name }) => ofStep.includes(name));
   return {
     slug,
     part: part.rubric.part,
@@ -87,6 +95,7 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
         ? [{ index, id: test.id, hasFailed: test.status === "failed", replay: test.outcome.replay }]
         : [],
     ),
+    ...(getStepNumber(heading) !== undefined && part.tests.length > 1 && { stepEnd }),
     candidates: [primary, ...others].map((test) => ({
       index: part.tests.indexOf(test),
       replay: getReplay(test, seed),
@@ -96,6 +105,12 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
     ...(isRunaway(primary) && { effort: 0 }),
     ...(isLayerBlamed(part) && { effort: 0, omitsLines: true }),
   };
+}
+
+/** Returns a request without the tests that follow its failing step, if it has one. */
+export function omitLaterTests(request: DiagnosisRequest): DiagnosisRequest {
+  const { tests, stepEnd = Infinity } = request;
+  return { ...request, tests: tests.filter(({ index }) => index <= stepEnd) };
 }
 
 /** Returns a request that only shrinks and records one failure. */
