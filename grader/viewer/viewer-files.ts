@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Overlay } from "#engine/compiler/overlay.ts";
 import { statePath } from "#engine/course/paths.ts";
+import type { PartRubric } from "#engine/course/rubric.ts";
 import type { Diagnosis } from "#engine/replay/diagnosis/request.ts";
 import type { RunViewerData } from "#engine/replay/viewer-data.ts";
 import type { Grader } from "#engine/runner/grader.ts";
@@ -20,7 +21,10 @@ export function explainWithViewer(
   overlay: Overlay,
   options: Pick<ProcessWorkerOptions, "runs"> = {},
 ): Promise<ChapterVerdict> {
-  removeViewerFiles(grader.root, verdict);
+  removeViewerFiles(
+    grader.root,
+    verdict.parts.map(({ rubric }) => rubric),
+  );
   const attachRun = (part: PartVerdict, diagnosis: Diagnosis) => attachViewer(grader.root, part, diagnosis);
   return createSession(grader, { ...options, chapter: verdict.rubric.chapter, overlay, attachRun }).explain(
     verdict,
@@ -60,13 +64,12 @@ export function renderViewerPage(
   );
 }
 
-/** Deletes the viewer pages of a verdict's parts, so that no stale page remains for a test that now passes. */
-export function removeViewerFiles(root: string, { parts }: ChapterVerdict): void {
+/** Deletes the viewer pages of some parts, so that no stale page remains for a test that now passes. */
+export function removeViewerFiles(root: string, parts: readonly PartRubric[]): void {
   const folder = ensureViewerFolder(root);
   if (!existsSync(folder)) return;
   for (const name of readdirSync(folder)) {
-    if (parts.some(({ rubric }) => name.startsWith(`${rubric.part}-`)))
-      rmSync(join(folder, name), { force: true });
+    if (parts.some(({ part }) => name.startsWith(`${part}-`))) rmSync(join(folder, name), { force: true });
   }
 }
 

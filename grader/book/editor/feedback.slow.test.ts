@@ -76,9 +76,14 @@ describeBook("the editor's feedback", () => {
     await page.keyboard.insertText(open("resetElectionTimer", hang, open("isUpToDate", "return true")));
     await chooseFromMenu(page, "Grade the whole chapter");
     await page.locator("[data-stage=running] .remark", { hasText: "from step 1" }).waitFor();
-    await page.locator("[data-stage=running] .brief.failed").waitFor();
+    await page.locator("[data-stage=running] .brief.failed", { hasNotText: "looking for" }).waitFor();
     await getButton(/^Stop$/).click();
     await page.getByText(/Stopped with \d of 7 parts graded/).waitFor();
+    // The later tests never ended, and yet the failure has its run and its hints.
+    await getButton("See the run").click();
+    await page.locator("#results .call-list").waitFor();
+    await getButton(/^Hint$/).click();
+    await page.locator("#hints .hint").first().waitFor();
   });
 
   test.runIf(inject("tier") === "full")(

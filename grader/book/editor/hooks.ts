@@ -15,7 +15,7 @@ import { CodeEditor } from "./code-mirror.ts";
 import { warmUp } from "./grading/browser-workers.ts";
 import { rememberLayerPart } from "./grading/chapters.ts";
 import { fingerprintParts, recordGrading } from "./grading/graded-code.ts";
-import type { GradingState } from "./grading/request.ts";
+import type { GradingResult, GradingState } from "./grading/request.ts";
 import { grade, stopGrading } from "./grading/runner.ts";
 import {
   isSuperseded,
@@ -72,6 +72,7 @@ export function useGrading(
     const savePass = createPassSaver(workspace, rubric, texts, savedSteps);
     const record = createRecorder(fingerprintParts(workspace, parts), timeMs, savePass);
     let progress = parts.map((part): PartProgress => ({ rubric: part, outcomes: new Map() }));
+    let explained: GradingResult | undefined;
     onStart(parts);
     const result = await grade({
       source,
@@ -86,7 +87,11 @@ export function useGrading(
       onProgress: (latest) => {
         progress = progress.map((old) => (old.rubric.part === latest.rubric.part ? latest : old));
         record(progress.flatMap(({ verdict }) => verdict ?? []));
-        setState({ kind: "running", texts, timeMs, parts: progress });
+        setState({ kind: "running", texts, timeMs, parts: progress, result: explained });
+      },
+      onStepExplained: (result) => {
+        explained = result;
+        rememberFailures(result);
       },
       onResult: (result) => {
         record(result.verdict.parts);
@@ -96,7 +101,7 @@ export function useGrading(
       },
       onFailure: (message) => {
         setFailure({ message, retry: () => gradeParts(parts, current) });
-        setState((current) => (current.kind === "done" ? current : idle));
+        setState(keepExplained);
       },
     });
     if (!result) return;
@@ -109,6 +114,12 @@ export function useGrading(
   };
   const grading: GradingState = isSuperseded(state) ? idle : state;
   return { grading, examples, failure, recheck, stepsBefore, gradeParts, ...createActions(setState) };
+}
+
+/** Returns what stays on display after a worker has failed. */
+function keepExplained(state: GradingState): GradingState {
+  if (state.kind !== "running") return state;
+  return state.result ? { ...state, isStopped: true } : idle;
 }
 
 function createActions(setState: (update: (old: GradingState) => GradingState) => void) {
@@ -240,7 +251,7 @@ export function useCodeEditor(
     workspace.onExternalChange(reload);
     // The compilers are large downloads, which someone who is only reading doesn't need.
     const startWorkers = () => {
-      warmUp(workspace.toSource());
+      warmUp({ source: workspace.toSource(), lineTracking: workspace.lineTracking });
       language.start();
       editor.current?.checkTypes();
     };

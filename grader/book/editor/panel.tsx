@@ -26,7 +26,10 @@ export function WorkbenchHeading({ part }: { part: PartRubric }) {
 export function Panel(model: WorkbenchModel) {
   const { workspace, panel, grading, selection, showPanel } = model;
   const { part } = selection;
-  const takeover = useTakeoverSlot(part.part, grading.kind === "running" || panel !== "run");
+  const takeover = useTakeoverSlot(
+    part.part,
+    (grading.kind === "running" && !grading.result) || panel !== "run",
+  );
   const body = useRef<HTMLElement>(null);
   const previous = useRef(panel);
   useLayoutEffect(() => {

@@ -7,7 +7,7 @@ import {
   type PartVerdict,
   type TestVerdict,
 } from "#engine/runner/score.ts";
-import type { GradingState } from "./grading/request.ts";
+import { type GradingState, getExplained } from "./grading/request.ts";
 import type { ShownLesson } from "./lesson.ts";
 
 /** A failed test that the reader has picked from the checklist. */
@@ -50,13 +50,26 @@ export function useSelection(
     open[0];
   const choose = (picked: TestVerdict) =>
     setChoice({ lesson, test: picked.name, wasDeferred: !open.includes(picked) });
-  const report = state.kind === "done" && test ? state.result.reports[test.id] : undefined;
-  const isBusy = state.kind === "running" ? !state.isStopped : state.kind === "done" && !state.isFinal;
+  const report = test && getExplained(state)?.result.reports[test.id];
+  const isRunning = state.kind === "running" ? !state.isStopped : state.kind === "done" && !state.isFinal;
+  // A failure that has been diagnosed without a report couldn't be repeated.
+  const isBusy = isRunning && !test?.isPrimary;
   // Shrinking changes a failure's names and numbers, so it has no example until that has ended.
   const isShrinkable = test !== undefined && canRerun(test);
   const shrunk = report ?? (isShrinkable ? examples[test.id] : undefined);
   const example = shrunk ?? (isBusy && isShrinkable ? undefined : test?.outcome);
-  return { ...lesson, verdict, open, test, example, isChosen: chosen !== undefined, choose };
+  const isExplaining = isBusy && isShrinkable && !report;
+  return {
+    ...lesson,
+    verdict,
+    open,
+    test,
+    report,
+    example,
+    isExplaining,
+    isChosen: chosen !== undefined,
+    choose,
+  };
 }
 
 /** The value of `useSelection`. */

@@ -7,6 +7,7 @@ import type { EditorTarget } from "../client/editor-target.ts";
 import { onPageTurn } from "../client/paging.ts";
 import { countSteps, hasFullMarks } from "../client/progress.ts";
 import { useScoreCheck } from "./grading/graded-code.ts";
+import { getExplained } from "./grading/request.ts";
 import { protocolFile, useCodeEditor, useGrading, useLanguageClient } from "./hooks.ts";
 import { hasRoomForBoth, onTextLink } from "./layout.ts";
 import { findLessonPlace, findShownLesson, recordEdit, type ShownLesson } from "./lesson.ts";
@@ -52,10 +53,9 @@ export function useWorkbench(props: WorkbenchProps) {
     graded.gradeParts(wholeChapter ? rubric.parts : [lesson.part], lesson.part);
   };
   const codeEditor = useCodeEditor(workspace, navigation, language, submit, () => recordEdit(lesson));
+  const explained = getExplained(grading);
   const failure =
-    grading.kind === "done" && !pass
-      ? { cause: selection.test?.outcome.cause, texts: grading.texts }
-      : undefined;
+    explained && !pass ? { cause: selection.test?.outcome.cause, texts: explained.texts } : undefined;
   const marks = useKeyframeMarks(workspace, navigation, codeEditor.editor, failure);
   const goTo = (location: string) => {
     const { name, line, text } = resolveLocation(workspace, location, file);
@@ -70,13 +70,14 @@ export function useWorkbench(props: WorkbenchProps) {
     if (
       pass &&
       grading.kind === "running" &&
+      !explained &&
       (panel === "hints" || panel === "run" || panel === "comparison")
     )
       showPanel(undefined);
   }, [pass]);
   useEffect(() => {
     codeEditor.editor.current?.setDiagnostics(pass ? [] : listTestDiagnostics(grading, workspace, file));
-  }, [grading, file, pass]);
+  }, [explained?.result, grading.kind === "done" && grading.isFinal, file, pass]);
 
   const state = { workspace, rubric, files, file, navigation, panel, language, typeErrors, selection, pass };
   return { ...state, ...graded, ...codeEditor, ...marks, isOutdated, showPanel, submit, goTo };

@@ -62,13 +62,15 @@ export async function prepareWhileWaiting(
   root: string,
   slug: string,
   overlay: Overlay,
-  code: ChapterCode,
+  code?: ChapterCode,
 ): Promise<void> {
   // The worker must get its request first.
   await setTimeout(50, undefined, { ref: false });
   try {
     compile(slug, overlay, { stubs: readPristineStubs(root, slug) });
-    void code.graph;
+    // A failing step has usually been explained by then, and would otherwise wait for this.
+    await setTimeout(1500, undefined, { ref: false });
+    void code?.graph;
   } catch {
     // Whatever needs the result will meet the same error, and report it.
   }

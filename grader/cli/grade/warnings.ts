@@ -38,22 +38,24 @@ export async function addWarnings(
 }
 
 /**
- * Like {@link addWarnings} for a verdict on one part, but searches while `grade` is still running the tests.
+ * Like {@link addWarnings} for a verdict on one part, but `grade` can start the search while it is still running the tests.
  * If the part doesn't fail, the search is abandoned.
  */
 export async function gradeWithWarnings(
   grader: GraderSetting,
   part: string,
   options: WarningOptions & { readonly chapter: string },
-  grade: (warnings: Promise<TrapWarning[]>) => Promise<ChapterVerdict>,
+  grade: (startSearch: () => Promise<TrapWarning[]>) => Promise<ChapterVerdict>,
 ): Promise<ChapterVerdict> {
   const rubric = await loadRubric(grader.root, options.chapter);
   const files = listFilesToInspect(rubric, [findPart(rubric, part)]);
   const search = new AbortController();
-  const warnings = findWarnings(grader, files, { ...options, signal: search.signal }).catch(() => []);
+  let warnings: Promise<TrapWarning[]> | undefined;
+  const startSearch = () =>
+    (warnings ??= findWarnings(grader, files, { ...options, signal: search.signal }).catch(() => []));
   try {
-    const verdict = await grade(warnings);
-    return { ...verdict, warnings: verdict.parts.some(needsWarnings) ? await warnings : [] };
+    const verdict = await grade(startSearch);
+    return { ...verdict, warnings: verdict.parts.some(needsWarnings) ? await startSearch() : [] };
   } finally {
     search.abort();
   }

@@ -7,43 +7,16 @@ import { loadRubric } from "#engine/course/chapters.ts";
 import { listLayerSlugs } from "#engine/course/layers.ts";
 import { listPartFiles, type PartRubric } from "#engine/course/rubric.ts";
 import { readProgress } from "#engine/progress/progress-file.ts";
-import { awaitsExample } from "#engine/report/failures.ts";
-import { formatNextStep } from "#engine/report/next-step.ts";
-import { isStillRunning } from "#engine/report/step-progress.ts";
-import { formatChapter } from "#engine/report/terminal.ts";
 import type { Grader } from "#engine/runner/grader.ts";
-import {
-  type ChapterVerdict,
-  findCurrentStep,
-  hasPendingTests,
-  mergeVerdicts,
-  type PartVerdict,
-  scoreChapter,
-} from "#engine/runner/score.ts";
-import type { PartProgress } from "#engine/session/grading-session.ts";
-import { getLastingText } from "#engine/session/recheck-step.ts";
 import { describeFullDisk } from "#support/full-disk.mjs";
 import { onTerminationSignal } from "#support/on-signal.ts";
 import { FolderWatcher } from "#support/watch-folders.ts";
 import { wrap } from "#support/wrap.ts";
-import { removeViewerFiles } from "#viewer/viewer-files.ts";
 import { choosePart, revealNextHint } from "../commands/hint.ts";
 import { openGrader } from "../trust.ts";
-import { createTerminalSession, formatRecheck } from "./explain.ts";
-import {
-  buildGradeOptions,
-  createContextLookup,
-  escapeIfUntrusted,
-  findLastFailures,
-  finishGrading,
-  type GradeRequest,
-  getExitStatus,
-  needsFullReport,
-  print,
-  recordVerdicts,
-  snapshotCode,
-} from "./run.ts";
-import { addWarnings } from "./warnings.ts";
+import { clearScreen, isTerminal, print, setStatus } from "./output.ts";
+import { findLastFailures, type GradeRequest, snapshotCode } from "./run.ts";
+import { WatchRun } from "./watch-run.ts";
 
 /** An event that triggers regrading. */
 interface FileChange {
@@ -72,6 +45,8 @@ class WatchSession {
   #watcher: FolderWatcher | undefined;
   /** Cancels the run that is in progress, if there is one. */
   #running: AbortController | undefined;
+  /** Whether that run has explained a failing step, and goes on only for the points. */
+  #isExplained = false;
   #pendingChange: FileChange | undefined;
   #finish: (status: number) => void = () => {};
 
@@ -122,14 +97,13 @@ class WatchSession {
       if (!signal.aborted) console.error(describeFullDisk(error) ?? (error as Error).message);
     }
     const duration = `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
-    const keys = process.stdin.isTTY ? "\npress r to rerun, h for a hint, q to quit" : "";
-    print([
-      "",
-      ...wrap(
-        signal.aborted ? "canceled by a newer save" : `graded in ${duration}; waiting for a save${keys}`,
-        0,
-      ),
-    ]);
+    const outcome = wrap(
+      signal.aborted ? "canceled by a newer save" : `graded in ${duration}; waiting for a save`,
+      0,
+    );
+    setStatus("");
+    print(this.#isExplained ? outcome : ["", ...outcome, ...(signal.aborted ? [] : listKeys())]);
+    this.#isExplained = false;
     this.#running = undefined;
     const next = this.#pendingChange;
     this.#pendingChange = undefined;
@@ -151,69 +125,24 @@ class WatchSession {
     );
   }
 
-  /**
-   * Shows each result as soon as it is known: the step that was current, the first one that fails now, the part, its
-   * diagnosis, and the rest of the chapter. Each screen replaces the one before it, so a pipe gets only some of them.
-   */
+  /** Grades the part that the learner is working on, and then the others. Returns the exit status. */
   async #gradeAndPrint({ file }: FileChange, signal: AbortSignal): Promise<number> {
-    const grader = this.#grader;
     const request = snapshotCode(this.#request);
     const { slug, parts: names } = this.#target;
     const rubric = await loadRubric(request.root, slug);
     const parts = rubric.parts.filter(({ part }) => names?.includes(part) ?? true);
     const current = parts.length === 1 ? parts[0] : this.#findCurrentPart(parts, file);
-    let header: string[] = [];
-    const getContext = createContextLookup(request);
-    const finished: ChapterVerdict[] = [];
-    const show = (latest: ChapterVerdict[], activity?: string) => {
-      const verdict = escapeIfUntrusted(request, mergeVerdicts(rubric, [...finished, ...latest]));
-      clearScreen();
-      print([
-        ...header,
-        ...formatChapter(verdict, { ...getContext(slug), isProvisional: activity !== undefined }),
-      ]);
-      if (activity === undefined) return verdict;
-      // The next save may cancel the rest of this run. A failure on layers isn't final until they have been checked.
-      const isFinal = latest.every(({ parts }) =>
-        parts.every((part) => !part.layers || part.status === "passed"),
-      );
-      // If this can't be saved, neither can the final verdict, which reports the error.
-      if (isFinal) recordVerdicts(request, [verdict]).catch(() => {});
-      const hasNextStep = getExitStatus([verdict], getContext) !== 0 && !verdict.parts.some(awaitsExample);
-      print([...(hasNextStep ? ["", formatNextStep([verdict], getContext)] : []), "", `… ${activity}`]);
-      return verdict;
-    };
-    const options = { ...buildGradeOptions(request, this.#target), signal };
-    const session = createTerminalSession(grader, {
-      ...options,
-      blockingTest: findLastFailures(request).find(({ part }) => part === current?.part),
-      getLastPassedSteps: needsFullReport(request) ? undefined : getContext(slug).getLastPassedSteps,
-      onRecheck(result) {
-        print(formatRecheck(result));
-        if (isTerminal() && getLastingText(result)) header = formatRecheck(result);
-      },
-      onProgress: createStepListener((part) => {
-        if (finished.length === 0) show([scoreChapter(rubric, [part], [])], "grading the other steps");
-      }),
-      async onLayerCheck(_layerPart, verdict, part) {
-        if (isTerminal()) show([await session.diagnose(verdict, part)], "checking the earlier chapters");
-      },
-    });
-    const groups = [parts.filter((part) => part === current), parts.filter((part) => part !== current)];
-    for (const group of groups.filter(({ length }) => length > 0)) {
-      if (finished.length > 0) show([], "grading the other parts");
-      const verdict = await session.runTests(group);
-      if (isTerminal() && verdict.parts.some(({ status }) => status === "failed"))
-        show([verdict], "looking for the cause");
-      const warned = await addWarnings(grader, verdict, options);
-      if (isTerminal() && warned.warnings?.length) show([warned], "looking for the cause");
-      removeViewerFiles(request.root, warned);
-      finished.push(await session.explain(await session.finalize(warned)));
-    }
+    const run = new WatchRun(this.#grader, request, rubric, signal);
+    if (current)
+      await run.gradeCurrent(current, () => {
+        this.#isExplained = true;
+        print(listKeys());
+      });
+    await run.gradeOthers(parts.filter((part) => part !== current));
     // A short run can load a newer save and end before the event arrives, and would credit the code from before it.
     this.#watcher?.scan();
     signal.throwIfAborted();
-    return finishGrading(grader, request, [show([])], signal);
+    return run.finish();
   }
 
   #listenToKeys(): () => void {
@@ -226,7 +155,7 @@ class WatchSession {
       if (key.name === "q" || (key.ctrl && key.name === "c")) {
         this.#quit();
       } else if (key.name === "r") void this.#grade({});
-      else if (key.name === "h" && !this.#running) void this.#printHint();
+      else if (key.name === "h" && (!this.#running || this.#isExplained)) void this.#printHint();
     });
     return () => {
       stdin.setRawMode(false);
@@ -239,7 +168,7 @@ class WatchSession {
     if (this.#running) {
       this.#grader.killWorkers();
       process.stdin.setRawMode(false);
-      process.exit(130);
+      process.exit(this.#isExplained ? 1 : 130);
     }
     this.#finish(this.#status);
   }
@@ -250,24 +179,6 @@ class WatchSession {
   }
 }
 
-/**
- * Returns a listener that calls `show` when a step fails while other tests are pending. In a terminal, it does so again when
- * the step's own tests have ended.
- */
-function createStepListener(show: (verdict: PartVerdict) => void): (progress: PartProgress) => void {
-  const shown = new Set<string>();
-  return ({ rubric, verdict }) => {
-    if (!verdict || !hasPendingTests(verdict)) return;
-    const step = `${rubric.part} ${findCurrentStep(verdict)?.heading} ${isTerminal() && isStillRunning(verdict)}`;
-    if (!shown.has(step)) show(verdict);
-    shown.add(step);
-  };
-}
-
-function isTerminal(): boolean {
-  return process.stdout.isTTY === true;
-}
-
-function clearScreen(): void {
-  if (isTerminal()) process.stdout.write("\x1b[2J\x1b[3J\x1b[H");
+function listKeys(): string[] {
+  return process.stdin.isTTY ? wrap("press r to rerun, h for a hint, q to quit", 0) : [];
 }

@@ -22,7 +22,8 @@ import { formatPartList } from "./path-text.ts";
 import { anyStepNotice, findLinkedStep } from "./step-progress.ts";
 import { listDueParts, type TerminalContext } from "./terminal.ts";
 
-type ContextLookup = (slug: string) => TerminalContext;
+/** Returns the context in which a chapter's verdict is formatted. */
+export type ContextLookup = (slug: string) => TerminalContext;
 
 /** Formats what to do next, after a sentence for each chapter in which there is something to read first. */
 function formatNext(step: string, readings: readonly PathReading[] = []): string {

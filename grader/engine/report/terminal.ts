@@ -16,6 +16,7 @@ import {
   type ChapterVerdict,
   formatPoints,
   hasPendingTests,
+  listOpenTests,
   type PartVerdict,
   sum,
 } from "../runner/score.ts";
@@ -104,6 +105,18 @@ export function formatChapter(
   return lines.filter((line, index) => line !== "" || (lines[index + 1] ?? "") !== "");
 }
 
+/** Formats a chapter's points and a mark for each part, in so few lines that a failure above them stays on the screen. */
+export function formatChapterBriefly(verdict: ChapterVerdict, context: TerminalContext): string[] {
+  const { chapter, title } = verdict.rubric;
+  const totals = formatCoreTotals(verdict, context) ?? formatTotals(verdict);
+  const marks = { passed: "✓", failed: "✗", "in-progress": "◐", "not-started": "·", error: "?" };
+  return [
+    "",
+    ...justify("", `${chapter.slice(0, 2)} ${title}`, totals).map(bold),
+    ...wrap(verdict.parts.map(({ rubric, status }) => marks[status] + rubric.part).join(" "), 2),
+  ];
+}
+
 /** Formats the core's score apart from that of the optional parts that are started, if the chapter's total would mix them. */
 function formatCoreTotals({ parts }: ChapterVerdict, { isOptional }: TerminalContext): string | undefined {
   const optional = parts.filter(({ rubric }) => isOptional?.(rubric.part));
@@ -169,7 +182,7 @@ function formatPart(part: PartVerdict, earlier: readonly PartVerdict[], context:
     ...(hasHint ? [`    hint     npm run hint ${part.rubric.part}  (${left} left)`] : []),
     ...formatSubstitutions(part).flatMap((text) => wrapHanging("    layers   ", text)),
     ...formatOtherFailures(part),
-    ...formatUnwritten(part),
+    ...formatUnwritten(part, context),
     ...extras,
     "",
   ];
@@ -207,17 +220,21 @@ function formatInProgress(part: PartVerdict, context: ChapterContext): string[] 
     ).map(bold),
     ...formatScoreNotes(part),
     ...formatLesson(part, context),
-    ...formatUnwritten(part),
+    ...formatUnwritten(part, context),
   ];
 }
 
 /** Says how many of a part's functions are written, and which aren't. */
-function formatUnwritten({ progress, tests }: PartVerdict): string[] {
-  if (hasPendingTests({ tests }) || !tests.some(({ status }) => status === "not-started")) return [];
-  const passed = `${tests.filter(({ status }) => status === "passed").length} of ${pluralize(tests.length, "test")} passed.`;
-  const written = progress && formatWritten(progress);
+function formatUnwritten(part: PartVerdict, { hasTotals }: ChapterContext): string[] {
+  const { progress, tests, status } = part;
+  // A failing step is shown before the later tests run, so its verdict says nothing about them.
+  const isAboutStep = status === "failed" && !hasTotals && formatStepCount(part) !== undefined;
+  if (isAboutStep ? isStillRunning(part) : hasPendingTests(part)) return [];
+  if (!(isAboutStep ? listOpenTests(part) : tests).some(({ status }) => status === "not-started")) return [];
+  const passed = `${tests.filter(({ status }) => status === "passed").length} of ${pluralize(tests.length, "test")} passed`;
+  const counts = [progress && formatWritten(progress), !isAboutStep && passed].filter(Boolean);
   const sentences = [
-    written ? `${written}, ${passed}` : passed,
+    ...(counts.length > 0 ? [`${counts.join(", ")}.`] : []),
     ...(progress ? formatRemaining(progress) : []),
   ];
   return ["", ...sentences.flatMap((text) => wrap(text, 4))];

@@ -55,7 +55,9 @@ export async function runAttempts<Suite extends SuiteAttempts>(
     const due = suites.filter((suite) => suite.isUnfinished);
     const testMs = testLimitsMs[hangs];
     if (due.length === 0 || testMs === undefined) break;
-    await attempt(due, testMs, { ...settings, unloadableFiles });
+    // After a hang, the suite runs to its end, because starting over would mean waiting for that hang again.
+    const stepEnds = count === 0 ? settings.stepEnds : undefined;
+    await attempt(due, testMs, { ...settings, stepEnds, unloadableFiles });
     for (const { unloadableFile } of due)
       if (unloadableFile) unloadableFiles[unloadableFile.file] = unloadableFile.message;
     if (due.some((suite) => suite.hasHung)) hangs++;

@@ -68,8 +68,12 @@ export interface GradeOptions extends WorkOptions {
   readonly stopAtFirstFailure?: boolean;
   /** The title of the only test to run in each part. The others stay pending. */
   readonly onlyTest?: string;
+  /** The titles of the last tests of a part's steps. The tests after a step that fails stay pending. */
+  readonly stepEnds?: readonly string[] | undefined;
   /** Whether to type-check the submission while the tests run. */
   readonly types?: boolean;
+  /** A call of `Grader.typeCheck` for the same overlay that has begun already, and is used instead. */
+  readonly typeChecking?: Promise<TypeDiagnostic[]> | undefined;
   readonly limits?: ResourceLimits;
   /** The result of `Grader.compile` for the same overlay, which saves compiling it again. */
   readonly compiled?: CompiledSubmission;
@@ -77,8 +81,6 @@ export interface GradeOptions extends WorkOptions {
   readonly onStart?: () => unknown;
   /** Receives the results of each running part several times a second. */
   readonly onResults?: ResultsListener | undefined;
-  /** Receives the type errors in the order of the verdict, as soon as they are known. The tests may still be running. */
-  readonly onTypeErrors?: ((errors: readonly string[]) => void) | undefined;
   /** Receives the exports that a part's tests used. It isn't called if they are unknown, as when a worker died. */
   readonly onUsedExports?: (part: string, names: readonly string[]) => void;
 }
@@ -200,21 +202,20 @@ export class Grader {
     const suites = parts.map(({ part }) => new SuiteRun(part));
     const submission = options.compiled ?? (await this.compile(chapter, overlay));
     return await this.#withRunFolder(async (folder) => {
-      const checking = options.types ? typeCheck(this.root, overlay, folder) : Promise.resolve([]);
+      const checking =
+        options.typeChecking ?? (options.types ? typeCheck(this.root, overlay, folder) : Promise.resolve([]));
       const typeChecking = checking.then((diagnostics) =>
         groupTypeErrors(rubric, parts, submission, diagnostics),
       );
       // It is awaited only after the tests, and a rejection until then would end the process.
-      typeChecking.then(
-        ({ byPart, others }) => options.onTypeErrors?.([...byPart.flat(), ...others]),
-        () => {},
-      );
+      typeChecking.catch(() => {});
       const settings = {
         seed,
         seedKey: options.seedKey,
         runs,
         stopAtFirstFailure,
         onlyTest: options.onlyTest,
+        stepEnds: options.stepEnds,
       };
       const { signal, onResults } = options;
       const onJournal = onResults && createJournalListener(parts, suites, submission, onResults);
@@ -244,7 +245,7 @@ export class Grader {
   /** Restores the suites that the cache has, runs the others, and saves their results. */
   async #runUncached(run: ChapterRunOptions, { cache, onStart }: GradeOptions): Promise<void> {
     const { pool, submission, suites } = run;
-    const { seed, seedKey, runs, onlyTest, stopAtFirstFailure } = run.settings;
+    const { seed, seedKey, runs, onlyTest, stopAtFirstFailure, stepEnds } = run.settings;
     // A seed key means that a class's marks are at stake.
     if (!cache || !pool.programs || seedKey !== undefined) {
       await onStart?.();
@@ -253,8 +254,8 @@ export class Grader {
     const hashCourse = () => hashEnvironment(this.root, submission.slug, pool.programs);
     const environment = await hashCourse();
     const whole = { submission, environment, settings: { seed, runs } };
-    const subset = { ...whole, settings: { seed, runs, onlyTest, stopAtFirstFailure } };
-    const inputs = onlyTest !== undefined || stopAtFirstFailure ? subset : whole;
+    const subset = { ...whole, settings: { seed, runs, onlyTest, stopAtFirstFailure, stepEnds } };
+    const inputs = onlyTest !== undefined || stopAtFirstFailure || stepEnds ? subset : whole;
     for (const suite of suites) {
       const saved =
         cache.find<SavedSuite>(suite.name, whole) ??

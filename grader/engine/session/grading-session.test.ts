@@ -40,7 +40,9 @@ async function grade(own: TestOutcome[], options: GradingSessionOptions, onSubst
     diagnose: async () => undefined,
   };
   const session = new GradingSession(workers, options);
-  const { parts } = await session.explain(await session.finalize(await session.runTests([rubric])));
+  const { parts } = await session.explain(
+    await session.finalize(await session.runTests({ ...chapter, chapter: "19-your-database" }, [rubric])),
+  );
   return { status: parts[0]?.status, hasCheckedLayers };
 }
 

@@ -1,8 +1,16 @@
-import type { PartRubric } from "../course/rubric.ts";
+import type { PartRubric, Rubric } from "../course/rubric.ts";
 import type { BlockingTest } from "../replay/blocking-test.ts";
-import { applyDiagnosis, type Diagnosis, planDiagnosis } from "../replay/diagnosis/request.ts";
+import {
+  applyDiagnosis,
+  type Diagnosis,
+  omitLaterTests,
+  planDiagnosis,
+} from "../replay/diagnosis/request.ts";
 import {
   type ChapterVerdict,
+  hasPendingTests,
+  isLoadError,
+  mergeVerdicts,
   type PartVerdict,
   type ResultsListener,
   scoreChapter,
@@ -12,6 +20,7 @@ import {
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { defaultSeed } from "../testkit/context/settings.ts";
 import { blameLayers } from "./blame-layers.ts";
+import { listStepEnds } from "./failing-step.ts";
 import { createLayerExperiments } from "./layer-experiments.ts";
 import { type RecheckResult, recheckBlockingTest } from "./recheck-step.ts";
 import { isNextTask, substituteFailingLayers } from "./substitute-layers.ts";
@@ -40,9 +49,14 @@ export interface GradingSessionOptions {
   readonly getLastPassedSteps?: ((part: string) => number | undefined) | undefined;
   onRecheck?(result: RecheckResult): void;
   onProgress?(progress: PartProgress): void;
+  /**
+   * Awaited with the explained verdict on the first part, as soon as one of its steps has failed. The later tests are
+   * pending, so it has no points. They run once this has returned. Without it, every test runs first.
+   */
+  readonly onFailingStep?: ((verdict: ChapterVerdict) => unknown) | undefined;
   /** Awaited before a part of a layer runs its tests because of `part`, which can take a minute. */
   onLayerCheck?(layerPart: string, verdict: ChapterVerdict, part: PartVerdict): unknown;
-  /** Called before each failure is explained, with the verdict so far, whose points are final, and the part that is next. */
+  /** Called before each failure is explained, with the verdict so far and the part that is next. Only pending tests can change it. */
   onNextPart?(verdict: ChapterVerdict, part: string): void;
   /** Adds to a part that has just been diagnosed. By default, the run that was recorded for the viewer is dropped. */
   attachRun?(part: PartVerdict, diagnosis: Diagnosis): PartVerdict | Promise<PartVerdict>;
@@ -61,8 +75,46 @@ export class GradingSession {
     this.#options = options;
   }
 
-  /** Runs the step that held up the last verdict, and then all the tests of these parts. */
-  async runTests(parts: readonly PartRubric[]): Promise<ChapterVerdict> {
+  /**
+   * Runs the step that held up the last verdict, and then all the tests of some of a chapter's parts. On the way, it explains
+   * a failing step of the first part to `onFailingStep`.
+   */
+  async runTests(chapter: Rubric, parts: readonly PartRubric[]): Promise<ChapterVerdict> {
+    const { onFailingStep, onNextPart, onProgress } = this.#options;
+    const onResults = await this.#recheck(parts);
+    const names = parts.map(({ part }) => part);
+    const stepEnds = onFailingStep && parts[0] ? listStepEnds(chapter, parts[0]) : [];
+    if (stepEnds.length === 0) return await this.#workers.grade(names, onResults);
+
+    const first = await this.#workers.grade(names.slice(0, 1), onResults, stepEnds);
+    const part = first.parts[0] as PartVerdict;
+    // No step has stopped that run, so it was one of every test.
+    if (!hasPendingTests(part))
+      return names.length === 1
+        ? first
+        : mergeVerdicts(chapter, [first, await this.#workers.grade(names.slice(1), onResults)]);
+    if (part.status !== "failed" || part.tests.some(isLoadError))
+      return await this.#workers.grade(names, onResults);
+
+    onNextPart?.(first, part.rubric.part);
+    const explained = await this.diagnose(first, part);
+    await onFailingStep?.(explained);
+    const ended = part.tests.filter(({ status }) => status !== "pending");
+    const reportLater = (later: PartProgress["outcomes"], running?: string) => {
+      const outcomes = new Map([...ended.map(({ name, outcome }) => [name, outcome] as const), ...later]);
+      onProgress?.({ rubric: part.rubric, outcomes, running, verdict: explained.parts[0] });
+    };
+    reportLater(new Map());
+    // Resuming would give the later tests a fresh instance of the code, and so perhaps other points than in a class.
+    return await this.#workers.grade(names, (rubric, results, running) =>
+      rubric.part === part.rubric.part
+        ? reportLater(results.outcomes, running)
+        : onResults?.(rubric, results, running),
+    );
+  }
+
+  /** Runs the step that held up one of these parts, if any. Returns the listener that reports their progress from then on. */
+  async #recheck(parts: readonly PartRubric[]): Promise<ResultsListener | undefined> {
     const { blockingTest, onRecheck, onProgress } = this.#options;
     // An update of the course may have removed the test.
     const blocked = parts.find(
@@ -74,17 +126,17 @@ export class GradingSession {
       onRecheck?.(recheck);
       onProgress?.({ rubric: blocked, outcomes: new Map(), verdict: recheck.verdict });
     }
-    const onResults: ResultsListener = (rubric, results, running) => {
+    if (!onProgress) return undefined;
+    return (rubric, results, running) => {
       const early = rubric.part === blocked?.part ? recheck : undefined;
+      const ended = new Map([...results.outcomes].filter(([, { status }]) => status !== "pending"));
       // An outcome of the recheck stands in until its test has run again.
-      const outcomes = new Map([...(early?.outcomes ?? []), ...results.outcomes]);
-      const verdict = rubric.tests.every((test) => results.outcomes.has(test))
+      const outcomes = new Map([...(early?.outcomes ?? []), ...ended]);
+      const verdict = rubric.tests.every((test) => ended.has(test))
         ? scorePart(rubric, results)
         : (scoreCurrentStep(rubric, { ...results, outcomes }) ?? early?.verdict);
-      onProgress?.({ rubric, outcomes: results.outcomes, running, verdict });
+      onProgress({ rubric, outcomes: ended, running, verdict });
     };
-    const names = parts.map(({ part }) => part);
-    return await this.#workers.grade(names, onProgress && onResults);
   }
 
   /**
@@ -136,7 +188,10 @@ export class GradingSession {
   }
 
   #planDiagnosis({ rubric }: ChapterVerdict, part: PartVerdict) {
-    return planDiagnosis(rubric.chapter, part, this.#options.seed ?? defaultSeed);
+    const request = planDiagnosis(rubric.chapter, part, this.#options.seed ?? defaultSeed);
+    if (request?.stepEnd === undefined || !this.#options.onFailingStep) return request;
+    // A step's hints name no suspects. Without them, the request is the same before and after the later tests.
+    return { ...omitLaterTests(request), postponesRanking: true };
   }
 
   async #isNextTask(part: PartVerdict): Promise<boolean> {

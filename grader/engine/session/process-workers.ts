@@ -34,12 +34,28 @@ export function createSession(
 /** Creates the workers for one submission. */
 export function createProcessWorkers(grader: Grader, options: ProcessWorkerOptions): GradingWorkers {
   const { overlay, cache, signal, postponeRanking } = options;
+  let { compiled, typeChecking } = options;
+  // Type errors open a verdict, so the search for them begins with the first thing that runs.
+  const startTypeCheck = () => {
+    if (options.types) typeChecking ??= grader.typeCheck(overlay);
+    // Whatever needs the result reports the error.
+    typeChecking?.catch(() => {});
+  };
+  const runTrial = createTrialRunner(grader, options);
   return {
-    grade: (parts, onResults) => grader.grade({ ...options, parts, onResults }),
-    runTrial: createTrialRunner(grader, options),
+    async grade(parts, onResults, stepEnds) {
+      startTypeCheck();
+      // The learner may save again while reading about a failing step, and the points must be for the same code.
+      compiled ??= await grader.compile(options.chapter, overlay);
+      return await grader.grade({ ...options, compiled, typeChecking, parts, onResults, stepEnds });
+    },
+    runTrial(trial) {
+      startTypeCheck();
+      return runTrial(trial);
+    },
     diagnose(request) {
       postponeRanking?.(request);
-      const postponesRanking = postponeRanking !== undefined;
+      const postponesRanking = request.postponesRanking === true || postponeRanking !== undefined;
       return runDiagnosis(grader, overlay, { ...request, postponesRanking }, { cache, signal });
     },
   };

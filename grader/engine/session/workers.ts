@@ -19,8 +19,16 @@ export interface PartTrial {
 
 /** Runs one submission's code for a `GradingSession`, in processes or in Web Workers. */
 export interface GradingWorkers {
-  /** Runs the tests of some parts, such as "05.2", on a fresh instance of the code, and scores them. */
-  grade(parts: readonly string[], onResults?: ResultsListener): Promise<ChapterVerdict>;
+  /**
+   * Runs the tests of some parts, such as "05.2", on a fresh instance of the code, and scores them.
+   *
+   * @param stepEnds The titles of the last tests of a part's steps. The tests after a step that fails then stay pending.
+   */
+  grade(
+    parts: readonly string[],
+    onResults?: ResultsListener,
+    stepEnds?: readonly string[],
+  ): Promise<ChapterVerdict>;
   /** Runs an experiment. Resolves to undefined if this copy of the course doesn't have the part's tests. */
   runTrial(trial: PartTrial): Promise<PartVerdict | undefined>;
   /** Shrinks a failure and looks for its cause. Resolves to undefined if that fails. */

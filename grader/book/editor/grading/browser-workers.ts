@@ -19,19 +19,28 @@ import { fetchRubric, recallLayerPart, rememberLayerPart } from "./chapters.ts";
 import type { BookSubmission } from "./request.ts";
 import { limits, WorkerClient, WorkerFailure } from "./worker-client.ts";
 
-/** A worker started in advance, so that grading doesn't have to wait for one to load. */
-let spareWorker: WorkerClient | undefined;
+/** The code that workers will probably get an edited version of. */
+export type ExpectedCode = Pick<BookSubmission, "source" | "lineTracking">;
 
-/** Starts a spare worker if there isn't one. `source` is the code that it will probably get an edited version of. */
-export function warmUp(source?: SubmissionSource): void {
-  if (!spareWorker || spareWorker.hasFailed) spareWorker = new WorkerClient();
-  if (source) spareWorker.send({ type: "precompile", source });
+/** A grading needs one worker for the test that failed last time, one for all the tests, and one for rerunning a failure. */
+const workerKinds = ["recheck", "tests", "reruns"] as const;
+
+/** Workers started in advance, so that grading doesn't have to wait for them to load. */
+const spareWorkers = new Map<(typeof workerKinds)[number], WorkerClient>();
+
+/** Starts the spare workers that are missing. Without `code`, it starts only the one for the tests. */
+export function warmUp(code?: ExpectedCode): void {
+  for (const kind of workerKinds.filter((kind) => code || kind === "tests")) {
+    if (spareWorkers.get(kind)?.hasFailed !== false) spareWorkers.set(kind, new WorkerClient());
+    const lineTracking = kind === "reruns" ? code?.lineTracking : undefined;
+    if (code) spareWorkers.get(kind)?.send({ type: "precompile", source: { ...code.source, lineTracking } });
+  }
 }
 
-/** Stops the spare worker, if there is one, so that the next grading starts a new one. */
-export function discardSpareWorker(): void {
-  spareWorker?.terminate();
-  spareWorker = undefined;
+/** Stops the spare workers, so that the next grading starts new ones. */
+export function discardSpareWorkers(): void {
+  for (const worker of spareWorkers.values()) worker.terminate();
+  spareWorkers.clear();
 }
 
 /** What a worker loads. It is reused only for a job with the same `key`. */
@@ -50,6 +59,7 @@ export class BrowserWorkers implements GradingWorkers {
   readonly #onRunning: ((tests: string[]) => void) | undefined;
   readonly #workers = new Set<WorkerClient>();
   #idle: { readonly key: unknown; readonly worker: WorkerClient } | undefined;
+  #hasRerun = false;
   isTerminated = false;
 
   /** `onRunning` receives the titles of the tests that are running, whenever they change. */
@@ -64,9 +74,20 @@ export class BrowserWorkers implements GradingWorkers {
     for (const worker of this.#workers) worker.abort("It was stopped.");
   }
 
-  grade(parts: readonly string[], onResults?: ResultsListener): Promise<ChapterVerdict> {
+  grade(
+    parts: readonly string[],
+    onResults?: ResultsListener,
+    stepEnds?: readonly string[],
+  ): Promise<ChapterVerdict> {
     const { rubric, source } = this.#submission;
-    return this.#runParts(rubric, parts, { key: undefined, source, settings: defaultSettings }, onResults);
+    const job = { key: undefined, source, settings: { ...defaultSettings, stepEnds } };
+    let shouldWarmUp = this.#hasRerun;
+    return this.#runParts(rubric, parts, job, (...results) => {
+      // The reader has an explanation, and may well grade again before these tests end.
+      if (shouldWarmUp) warmUp(this.#submission);
+      shouldWarmUp = false;
+      onResults?.(...results);
+    });
   }
 
   async runTrial({ part, layer, replacedLayers, round = 0, onStart, ...selection }: PartTrial) {
@@ -96,6 +117,8 @@ export class BrowserWorkers implements GradingWorkers {
     return this.rerunFailure(request, (worker) =>
       worker.diagnose(request, ({ primary, report }) => {
         const test = request.tests.find(({ index }) => index === primary);
+        // Without a ranking, the rest is quick, and the example can appear together with its run and its hints.
+        if (request.postponesRanking) return;
         // If a cause is found, the model checker's path gives way to the simulated run that shows it.
         if (test && report && !report.viewerData?.simulatedRun && !this.isTerminated)
           this.#submission.onExample?.(test.id, report);
@@ -108,6 +131,7 @@ export class BrowserWorkers implements GradingWorkers {
     { replacedLayers = [], omitsLines = false }: Pick<DiagnosisRequest, "replacedLayers" | "omitsLines">,
     use: (worker: WorkerClient) => Promise<Result>,
   ): Promise<Result> {
+    this.#hasRerun = true;
     const lineTracking = omitsLines ? undefined : this.#submission.lineTracking;
     const source = { ...replaceLayers(this.#submission.source, replacedLayers), lineTracking };
     return this.#withWorker(
@@ -175,7 +199,8 @@ export class BrowserWorkers implements GradingWorkers {
     );
     if (journal.done) return suite.addJournal(journal);
     // Running out of memory ends the process that all the workers share, which looks like a hang from here.
-    for (const worker of [spareWorker, this.#idle?.worker]) worker?.abort("Another worker hung.");
+    for (const worker of [...spareWorkers.values(), this.#idle?.worker])
+      worker?.abort("Another worker hung.");
     const kill = { reason: "unresponsive", testMs: getStallLimitMs(journal, limits, testMs) } as const;
     const test = job.settings.onlyTest === undefined ? journal.running : undefined;
     const { outcome, last } = test === undefined ? {} : await this.#locateHang(job, suite.name, test);
@@ -217,9 +242,11 @@ export class BrowserWorkers implements GradingWorkers {
       this.#idle = undefined;
       return idle.worker;
     }
-    const worker = spareWorker?.hasFailed === false ? spareWorker : new WorkerClient();
-    spareWorker = undefined;
-    return this.#load(worker, job);
+    const isRecheck = job.settings.onlyTest !== undefined && spareWorkers.has("recheck");
+    const kind = job.source.lineTracking ? "reruns" : isRecheck ? "recheck" : "tests";
+    const spare = spareWorkers.get(kind);
+    spareWorkers.delete(kind);
+    return this.#load(spare?.hasFailed === false ? spare : new WorkerClient(), job);
   }
 
   #load(worker: WorkerClient, { source, settings }: WorkerJob): WorkerClient {

@@ -18,7 +18,7 @@ export interface BookSubmission {
   readonly layerSources: LayerSources;
   /** Applies to the reruns of failures. */
   readonly lineTracking?: SubmissionSource["lineTracking"];
-  /** Called with a part's first failure once it has been shrunk, before the search for its cause. */
+  /** Called with a part's first failure once it has been shrunk, if the slow ranking of its suspects is still to come. */
   onExample?(testId: string, report: FailureReport): void;
 }
 
@@ -36,6 +36,8 @@ export interface GradingRequest
     Pick<GradingSessionOptions, "blockingTest" | "getLastPassedSteps" | "onRecheck" | "onProgress"> {
   /** The parts, in the order in which they start. */
   readonly parts: readonly PartRubric[];
+  /** Called as soon as a failing step of the first part has been explained. The verdict's later tests are pending. */
+  onStepExplained(result: GradingResult): void;
   /** Called with the verdict as soon as it is known, and again after each failure has been explained. */
   onResult(result: GradingResult): void;
   /** Called if a worker fails. If that happens while failing runs are being shrunk, the verdict still stands. */
@@ -63,6 +65,13 @@ export type GradingState =
       readonly texts: FinishedGrading["texts"];
       readonly timeMs: number;
       readonly parts: readonly PartProgress[];
+      /** The verdict on a failing step, once that has been explained. The other tests then run for the points. */
+      readonly result?: GradingResult | undefined;
       readonly isStopped?: true;
     }
   | FinishedGrading;
+
+/** Returns the failures that have been explained so far, with the code that was graded. */
+export function getExplained(state: GradingState): Pick<FinishedGrading, "result" | "texts"> | undefined {
+  return state.kind === "idle" || !state.result ? undefined : { result: state.result, texts: state.texts };
+}

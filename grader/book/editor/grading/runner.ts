@@ -1,15 +1,14 @@
 /* Runs the workbench's grading sessions, one at a time. */
 import type { SubmissionSource } from "#engine/compiler/submission.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
-import { getReplay, planDiagnosis, planShrinking } from "#engine/replay/diagnosis/request.ts";
-import { isStillRunning } from "#engine/report/step-progress.ts";
+import { getReplay, planShrinking } from "#engine/replay/diagnosis/request.ts";
 import { isLayerBlamed, listReplacedLayers } from "#engine/runner/layer-findings.ts";
 import type { ChapterVerdict, PartVerdict, TestVerdict } from "#engine/runner/score.ts";
-import { canRerun } from "#engine/runner/score.ts";
+import { canRerun, hasPendingTests } from "#engine/runner/score.ts";
 import { GradingSession } from "#engine/session/grading-session.ts";
 import { defaultRuns, defaultSeed } from "#engine/testkit/context/settings.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { BrowserWorkers, discardSpareWorker, warmUp } from "./browser-workers.ts";
+import { BrowserWorkers, discardSpareWorkers, type ExpectedCode, warmUp } from "./browser-workers.ts";
 import { recordRunningTests } from "./crash-marker.ts";
 import type { BookSubmission, GradingRequest, GradingResult } from "./request.ts";
 import { WorkerClient, WorkerFailure } from "./worker-client.ts";
@@ -20,9 +19,6 @@ export function startReplayWorker(source: SubmissionSource): WorkerClient {
   worker.send({ type: "load", source, settings: { seed: defaultSeed, runs: defaultRuns } });
   return worker;
 }
-
-/** If the later steps' tests take longer than this, another worker shrinks the current step's failure meanwhile. */
-const earlyShrinkingMs = 500;
 
 let currentWorkers: BrowserWorkers | undefined;
 
@@ -37,30 +33,32 @@ export async function grade(request: GradingRequest): Promise<GradingResult | un
   const details: FailureDetails = { reports: {}, printed: {} };
   let result: GradingResult | undefined;
   let hasWorkerFailed = false;
+  let isStepExplained = false;
+  const addDetailsTo = (verdict: ChapterVerdict) => ({
+    verdict,
+    reports: { ...details.reports },
+    printed: { ...details.printed },
+  });
   const publish = (verdict: ChapterVerdict) => {
-    result = { verdict, reports: { ...details.reports }, printed: { ...details.printed } };
+    result = addDetailsTo(verdict);
     if (!workers.isTerminated) request.onResult(result);
     return verdict;
   };
-  let earlyShrinking: ReturnType<typeof setTimeout> | undefined;
-  let shrinking: Promise<unknown> | undefined;
+  const rerun = (part: PartVerdict, test: TestVerdict) =>
+    workers.rerunFailure(
+      { replacedLayers: listReplacedLayers(part), omitsLines: isLayerBlamed(part) },
+      (worker) => addDetails(details, worker, request.source.slug, part, test),
+    );
   const session = new GradingSession(workers, {
     ...request,
-    onProgress(progress) {
-      request.onProgress?.(progress);
-      const { rubric, verdict } = progress;
-      // With a substitute for one of its layers, a part may fail in another way.
-      if (rubric.part !== request.parts[0]?.part || !verdict || verdict.layers || isStillRunning(verdict))
-        return;
-      const plan = planDiagnosis(request.source.slug, verdict, defaultSeed);
-      if (!plan) return;
-      // The session repeats this later, and reports any error then.
-      const shrink = () => {
-        shrinking = workers.diagnose({ ...plan, effort: 0 }).catch(() => {});
-      };
-      earlyShrinking ??= setTimeout(shrink, earlyShrinkingMs);
+    async onFailingStep(verdict) {
+      const part = verdict.parts[0] as PartVerdict;
+      const primary = part.tests.find(({ isPrimary }) => isPrimary);
+      if (primary) await rerun(part, primary);
+      isStepExplained = true;
+      if (!workers.isTerminated) request.onStepExplained(addDetailsTo(verdict));
     },
-    onNextPart: publish,
+    onNextPart: (verdict) => !verdict.parts.some(hasPendingTests) && publish(verdict),
     attachRun(part, { primary, report }) {
       const test = part.tests[primary];
       if (test && report) details.reports[test.id] = report;
@@ -68,33 +66,26 @@ export async function grade(request: GradingRequest): Promise<GradingResult | un
     },
   });
   try {
-    const graded = await session.runTests(request.parts).finally(() => clearTimeout(earlyShrinking));
-    const final = publish(await session.finalize(graded));
-    // That worker has compiled the code, so the diagnosis can reuse it.
-    await shrinking;
+    const final = publish(await session.finalize(await session.runTests(request.rubric, request.parts)));
     const verdict = publish(await session.explain(final));
     for (const part of verdict.parts)
       for (const test of part.tests.filter(canRerun)) {
-        const stack = { replacedLayers: listReplacedLayers(part), omitsLines: isLayerBlamed(part) };
-        await workers.rerunFailure(stack, (worker) =>
-          addDetails(details, worker, request.source.slug, part, test),
-        );
+        await rerun(part, test);
         publish(verdict);
       }
   } catch (error) {
     if (!(error instanceof WorkerFailure || error instanceof UsageError)) throw error;
     hasWorkerFailed = error instanceof WorkerFailure;
-    const outcome = result
-      ? "couldn't shrink the failing runs"
-      : "didn't finish, so your points are unchanged";
+    const points = isStepExplained ? "this code has no points yet" : "your points are unchanged";
+    const outcome = result ? "couldn't shrink the failing runs" : `didn't finish, so ${points}`;
     if (!workers.isTerminated) request.onFailure(`The grader ${outcome}. ${error.message}`);
   } finally {
     if (workers.isTerminated) result = undefined;
     else if (hasWorkerFailed) {
       workers.terminate();
       // A worker that starts now may fail in the same way, and only say so after the reader has chosen to retry.
-      discardSpareWorker();
-    } else stopGrading(request.source);
+      discardSpareWorkers();
+    } else stopGrading(request);
   }
   return result;
 }
@@ -137,7 +128,7 @@ export async function gradeInBackground(
   currentWorkers = workers;
   const session = new GradingSession(workers);
   try {
-    return (await session.finalize(await session.runTests([part]))).parts[0];
+    return (await session.finalize(await session.runTests(submission.rubric, [part]))).parts[0];
   } catch (error) {
     if (workers.isTerminated) return undefined;
     throw error;
@@ -146,8 +137,8 @@ export async function gradeInBackground(
   }
 }
 
-/** Cancels the grading in progress, if any, and prepares for the next one, which will probably get an edit of `source`. */
-export function stopGrading(source?: SubmissionSource): void {
+/** Cancels the grading in progress, if any, and prepares for the next one, which will probably get an edit of `code`. */
+export function stopGrading(code?: ExpectedCode): void {
   currentWorkers?.terminate();
-  warmUp(source);
+  warmUp(code);
 }

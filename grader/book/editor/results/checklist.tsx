@@ -182,7 +182,7 @@ function ChecklistItem(props: WorkbenchModel & { title: string }) {
 
 /** Renders the hints for the reader's step, and for the selected failure if there is one. */
 export function CurrentHints(props: WorkbenchModel) {
-  const { selection, workspace, isOutdated, grading } = props;
+  const { selection, workspace, isOutdated } = props;
   const onReplaced = () => {
     props.showPanel("skip");
     props.navigation.startAt({ ...findLessonPlace(workspace, selection), isBackground: true });
@@ -193,8 +193,7 @@ export function CurrentHints(props: WorkbenchModel) {
   // The latest failure may be from the terminal, which alone can rank the suspects that it has postponed.
   const saved = verdict ? undefined : readScore(part.part);
   // Hints depend on the failing run, which the verdict describes only for its primary failure.
-  const report = test && grading.kind === "done" ? grading.result.reports[test.id] : undefined;
-  const isPending = grading.kind === "done" && !grading.isFinal && showsFailure(selection) && !report;
+  const { report, isExplaining: isPending } = selection;
   const failure = {
     ...(saved && !saved.change && { ...saved.lead, isUnranked: undefined }),
     ...(verdict && showsFailure(selection) && toHintedFailure(verdict, test && applyReport(test, report))),

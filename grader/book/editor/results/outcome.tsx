@@ -28,7 +28,8 @@ import { pluralize } from "#lib/text";
 import { formatRule } from "#lib/trace";
 import { gradeShortcut } from "../code-mirror.ts";
 import { takeCrashedTests } from "../grading/crash-marker.ts";
-import type { GradingState } from "../grading/request.ts";
+import { type GradingState, getExplained } from "../grading/request.ts";
+import type { VerdictSelection } from "../selection.ts";
 import { exportWork } from "../storage/transfer.ts";
 import { TypeErrorList, WarningList } from "../type-errors.tsx";
 import type { PanelName, WorkbenchModel } from "../use-workbench.ts";
@@ -153,7 +154,7 @@ function Notices(model: WorkbenchModel) {
   const { part, verdict, test } = model.selection;
   const [crashedTests] = useState(takeCrashedTests);
   const passRecheck = usePassRecheck(workspace, grading);
-  const printed = (grading.kind === "done" && test && !pass && grading.result.printed[test.id]) || [];
+  const printed = (test && !pass && getExplained(grading)?.result.printed[test.id]) || [];
   // A substitute needs nothing from the reader, so only the run's panel mentions it.
   const requiredLayers = verdict?.layers?.filter(({ isSubstitute }) => !isSubstitute) ?? [];
   return (
@@ -194,7 +195,7 @@ function Actions(model: WorkbenchModel & { readonly hasFailure: boolean }) {
   const {
     grading,
     pass,
-    selection: { part, verdict, test },
+    selection: { part, verdict },
   } = model;
   const isStale = verdict !== undefined && model.isOutdated(verdict);
   const isDone = pass !== undefined && !isStale;
@@ -211,7 +212,7 @@ function Actions(model: WorkbenchModel & { readonly hasFailure: boolean }) {
   return (
     <div class="actions">
       {(model.hasFailure || (pass === "part" && verdict)) &&
-        renderOpener("run", labelRunButton(test, grading))}
+        renderOpener("run", labelRunButton(model.selection))}
       {!pass && renderOpener("hints", "Hint")}
       {isDone && pass === "part" && isFullClone && renderOpener("comparison", "Compare with ours")}
       <p class="remark">
@@ -237,11 +238,11 @@ function Actions(model: WorkbenchModel & { readonly hasFailure: boolean }) {
   );
 }
 
-function labelRunButton(test: TestVerdict | undefined, grading: GradingState): string {
+function labelRunButton({ test, report, isExplaining }: VerdictSelection): string {
   if (test && isLoadError(test)) return "See the error";
-  if (!test || !isClusterFailure(test) || grading.kind !== "done" || !grading.isFinal) return "See the run";
+  if (!test || !isClusterFailure(test) || isExplaining) return "See the run";
   // A verdict on many runs together has no failing run to play.
-  return grading.result.reports[test.id]?.viewerData ? "See the run" : "See the details";
+  return report?.viewerData ? "See the run" : "See the details";
 }
 
 function formatProgress({ parts, isStopped }: GradingState & { kind: "running" }): string {

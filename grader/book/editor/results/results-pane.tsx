@@ -1,5 +1,4 @@
 import { TradeoffChart } from "#drawing/tradeoff-chart.tsx";
-import type { FailureReport } from "#engine/replay/failure-report.ts";
 import type { PassingRun } from "#engine/replay/passing-run.ts";
 import { listQuotedLines } from "#engine/report/quoted-lines.ts";
 import {
@@ -8,16 +7,10 @@ import {
   isLayerBlamed,
   listReplacedLayers,
 } from "#engine/runner/layer-findings.ts";
-import {
-  canRerun,
-  isLoadError,
-  listOpenTests,
-  type PartVerdict,
-  type TestVerdict,
-} from "#engine/runner/score.ts";
+import { isLoadError, listOpenTests, type PartVerdict, type TestVerdict } from "#engine/runner/score.ts";
 import { formatRule } from "#lib/trace";
 import type { LineDiagnostic } from "../code-mirror.ts";
-import type { FinishedGrading, GradingState } from "../grading/request.ts";
+import { type GradingState, getExplained } from "../grading/request.ts";
 import { isStale } from "../grading/saved-verdict.ts";
 import type { VerdictSelection } from "../selection.ts";
 import type { WorkspaceFiles } from "../storage/workspace-files.ts";
@@ -35,7 +28,7 @@ interface ResultsPaneProps {
 
 /** Renders the selected failure with its run, or the run of a part that passes. */
 export function ResultsPane({ state, selection, link, onPassingRun }: ResultsPaneProps) {
-  const { part, verdict, test, example } = selection;
+  const { part, verdict, test } = selection;
   const finished = state.kind === "done" ? state : undefined;
   const isRunning = state.kind === "running" && !state.isStopped;
   if (!verdict || test?.status === "not-started" || !(test || finished))
@@ -44,7 +37,12 @@ export function ResultsPane({ state, selection, link, onPassingRun }: ResultsPan
   return (
     <>
       {test && (
-        <FailureView key={test.id} {...{ test, example, link, isRunning }} state={finished} part={verdict} />
+        <FailureView
+          key={test.id}
+          {...{ test, selection, link }}
+          state={getExplained(state)}
+          part={verdict}
+        />
       )}
       {!test && finished && (
         <section class="verdict">
@@ -72,18 +70,17 @@ export function nameFailure(test: TestVerdict): string {
 }
 
 interface FailureViewProps {
-  /** It is absent while other tests are still running. */
-  readonly state: FinishedGrading | undefined;
-  readonly isRunning: boolean;
+  /** It is absent until a failure has been explained. */
+  readonly state: ReturnType<typeof getExplained>;
   readonly part: PartVerdict;
   readonly test: TestVerdict;
-  readonly example: VerdictSelection["example"];
+  readonly selection: VerdictSelection;
   readonly link: RunLink;
 }
 
-function FailureView({ state, isRunning, part, test, example, link }: FailureViewProps) {
+function FailureView({ state, part, test, selection, link }: FailureViewProps) {
   const { onGoTo } = link;
-  const report: FailureReport | undefined = state?.result.reports[test.id];
+  const { report, example, isExplaining } = selection;
   const printed = state?.result.printed[test.id] ?? [];
   const { plot, cause, anomaly } = test.outcome;
   const { message = shrinkingNotice, description, where, thrownAt, mismatch } = example ?? {};
@@ -117,9 +114,7 @@ function FailureView({ state, isRunning, part, test, example, link }: FailureVie
       <QuotedLines {...{ cause, thrownAt, link }} />
       <div class="failure-details">
         {plot && <TradeoffChart tradeoff={plot} measured={plot.measured} />}
-        {!report && (isRunning || state?.isFinal === false) && canRerun(test) && (
-          <p>Looking for {part.layers && "the layer at fault, and for "}its cause…</p>
-        )}
+        {isExplaining && <p>Looking for {part.layers && "the layer at fault, and for "}its cause…</p>}
         {test.isPrimary && formatSubstitutions(part).map((text) => <p>{text}</p>)}
         {state && report?.calls && <CallView calls={report.calls} texts={state.texts} link={link} />}
         <PrintedLines
@@ -158,11 +153,13 @@ export function listTestDiagnostics(
   workspace: WorkspaceFiles,
   file: string,
 ): LineDiagnostic[] {
-  if (state.kind !== "done" || isStale(state, workspace)) return [];
+  const explained = getExplained(state);
+  if (!explained || isStale(explained, workspace)) return [];
+  const isFinal = state.kind === "done" && state.isFinal;
   const messages = new Map<number, string>();
   // Until the diagnosis is final, a layer may still turn out to be at fault.
-  const parts = state.result.verdict.parts.filter(
-    (part) => !part.layers || (state.isFinal && !isLayerBlamed(part)),
+  const parts = explained.result.verdict.parts.filter(
+    (part) => !part.layers || (isFinal && !isLayerBlamed(part)),
   );
   for (const { outcome } of parts.flatMap(listOpenTests)) {
     const match = new RegExp(`${workspace.slug}/${file}:(\\d+)`).exec(outcome.where ?? outcome.message);

@@ -5,7 +5,10 @@ import type { JournalEntry, TestOutcome } from "./journal.ts";
 import { runTest } from "./test-outcome.ts";
 
 /** The settings that decide which of a suite's tests run. */
-export type TestSelection = Pick<RunSettings, "finishedTests" | "onlyTest" | "stopAtFirstFailure">;
+export type TestSelection = Pick<
+  RunSettings,
+  "finishedTests" | "onlyTest" | "stopAtFirstFailure" | "stepEnds"
+>;
 
 /**
  * Runs the selected tests of a suite in order, and passes the entries of its journal to `write`. A test that is left out
@@ -14,11 +17,12 @@ export type TestSelection = Pick<RunSettings, "finishedTests" | "onlyTest" | "st
 export async function runSelectedTests(
   suite: string,
   tests: readonly SuiteTest[],
-  { finishedTests, onlyTest, stopAtFirstFailure = false }: TestSelection,
+  { finishedTests, onlyTest, stopAtFirstFailure = false, stepEnds = [] }: TestSelection,
   write: (entry: JournalEntry) => void,
 ): Promise<Map<string, TestOutcome>> {
   const outcomes = new Map<string, TestOutcome>();
   let isStopped = false;
+  let haveStepsPassed = true;
   for (const { name, run } of tests) {
     if (finishedTests?.[suite]?.includes(name)) continue;
     if (isStopped || name !== (onlyTest ?? name)) {
@@ -29,6 +33,12 @@ export async function runSelectedTests(
     const outcome = await runTest(run);
     outcomes.set(name, outcome);
     isStopped = stopAtFirstFailure && outcome.status !== "passed";
+    if (haveStepsPassed && stepEnds.includes(name)) {
+      const ended = [...outcomes.values()];
+      haveStepsPassed = ended.every(({ status }) => status === "passed");
+      // Code that doesn't load fails no step in particular.
+      isStopped ||= ended.some(({ status, kind }) => status === "failed" && kind !== "ModuleLoadError");
+    }
     write({ event: "end", test: name, outcome });
   }
   const count = countOmittedLines();

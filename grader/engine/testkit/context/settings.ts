@@ -16,6 +16,8 @@ export interface RunSettings {
   readonly unloadableFiles?: { readonly [file: string]: string };
   /** Whether to skip the rest of a part once one of its tests has failed. */
   readonly stopAtFirstFailure?: boolean;
+  /** The titles of the last tests of some steps. If the first of those steps that doesn't pass has a failure, the rest is skipped. */
+  readonly stepEnds?: readonly string[] | undefined;
   /** The title of the only test to run. */
   readonly onlyTest?: string | undefined;
 }

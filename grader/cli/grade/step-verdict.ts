@@ -1,0 +1,63 @@
+import type { TrapWarning } from "#engine/compiler/traps/warning.ts";
+import { formatWarnings } from "#engine/report/terminal.ts";
+import type { ChapterVerdict, PartVerdict } from "#engine/runner/score.ts";
+import { hasSameFailures } from "#engine/session/failing-step.ts";
+import type { PartProgress } from "#engine/session/grading-session.ts";
+import { canErase, print, setStatus } from "./output.ts";
+
+/** What a command does with a verdict once it has printed it. */
+interface StepVerdictOptions {
+  /** The key or the action that stops the later tests, such as "Ctrl+C". */
+  readonly stoppedBy: string;
+  /** Saves what a hint or a replay needs. */
+  record(verdict: ChapterVerdict): Promise<void>;
+  /** Returns the lines that end the verdict, such as the next step. */
+  formatFooter(verdict: ChapterVerdict): Promise<string[]>;
+}
+
+/** The verdict on a failing step, which is finished before the later tests run, and stays on the screen while they do. */
+export class StepVerdict {
+  readonly #options: StepVerdictOptions;
+  #part: PartVerdict | undefined;
+  /** The lines that ended the verdict. It is undefined unless the verdict is on display. */
+  footer: readonly string[] | undefined;
+
+  constructor(options: StepVerdictOptions) {
+    this.#options = options;
+  }
+
+  /** Prints what follows the explanation. That includes the warnings, which are rare, and too slow to find to go above it. */
+  async finish(verdict: ChapterVerdict, search: Promise<readonly TrapWarning[]> | undefined): Promise<void> {
+    this.#part = verdict.parts[0];
+    setStatus(this.#formatActivity());
+    const [warnings = []] = await Promise.all([search, this.#options.record(verdict)]);
+    if (warnings.length > 0) print(["", ...formatWarnings(warnings).slice(0, -1)]);
+    this.footer = await this.#options.formatFooter({ ...verdict, warnings });
+    print([...this.footer, "", ...(canErase() ? [] : [this.#formatActivity()])]);
+  }
+
+  /** Counts the tests on the status line, while the verdict is on display. */
+  showProgress({ rubric, outcomes }: PartProgress): void {
+    if (!this.footer) return;
+    const count = `${outcomes.size} of ${rubric.tests.length}`;
+    setStatus(this.#formatActivity(rubric.part === this.#part?.rubric.part ? count : rubric.part));
+  }
+
+  /**
+   * Removes the status line, and returns whether a verdict is on display that the final one agrees with. If the final one
+   * has other failures, it says so, and the caller must print that one.
+   */
+  confirm({ parts }: ChapterVerdict): boolean {
+    setStatus("");
+    const final = parts.find(({ rubric }) => rubric.part === this.#part?.rubric.part);
+    if (!this.#part || !final) return false;
+    if (hasSameFailures(this.#part, final)) return true;
+    print(["The run of every test had another result, which is the one that counts:"]);
+    this.footer = undefined;
+    return false;
+  }
+
+  #formatActivity(progress?: string): string {
+    return `Running the other tests for your points${progress ? ` (${progress})` : ""} … ${this.#options.stoppedBy} skips them.`;
+  }
+}
