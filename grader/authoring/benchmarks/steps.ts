@@ -1,4 +1,4 @@
-/* Measures how long a learner waits for the result of the step that they are on, in watch mode and in the book. */
+/* Measures how long a learner waits for the result of their step and for its explanation, in watch mode and in the book. */
 
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,6 +14,12 @@ import { listStepHeadings, type PartRubric } from "#engine/course/rubric.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
 import { Grader } from "#engine/runner/grader.ts";
 import { canRerun } from "#engine/runner/score.ts";
+import {
+  quietQuotations,
+  readStepSnapshots,
+  type StepFiles,
+  type StepSnapshot,
+} from "#engine/variants/step-patches.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 import { writeFileAtomic } from "#support/files.ts";
@@ -24,30 +30,37 @@ import { type BenchmarkResult, SideBySideResult } from "./result.ts";
 const measuredParts = { "04-quorum-store": "04.2", "10-two-phase-commit": "10.2", "12-raft": "12.2" };
 const rounds = 3;
 
-/** A part, and a version of its main file that fails one of the middle steps. */
+/** A part, and two versions of its main file, of which one fails an early step and the other passes it. */
 interface StepWorkload {
   readonly slug: string;
   readonly part: PartRubric;
   readonly description: string;
+  /** The chapter's files, apart from index.ts, by name. */
+  readonly files: StepFiles;
   readonly wrong: string;
+  readonly fixed: string;
 }
 
-/** The times from asking for a grade until the first result of a step, and until the verdict is complete, in ms. */
+/** The times from asking for a grade until each of these, in ms. */
 interface GradingTimes {
+  /** The first result of a step. */
   readonly stepMs: number | undefined;
+  /** The explanation of its failure, with the shrunk run and the cause. */
+  readonly explanationMs: number | undefined;
+  /** The end of every test. */
   readonly totalMs: number;
 }
 
 /** Replaces the part's main file, and grades the part. */
 type TimedGrading = (text: string) => Promise<GradingTimes>;
 
-/** Compares the wait for the current step with the time that grading the whole failing part takes. */
+/** Compares the waits for a step with the time that all of the failing part's tests take, for a slip and for half-written code. */
 export async function* benchmarkSteps(): AsyncGenerator<BenchmarkResult> {
   const workloads: StepWorkload[] = [];
   const grader = await Grader.open();
   try {
     for (const [slug, part] of Object.entries(measuredParts))
-      workloads.push(await chooseWorkload(grader, slug, part));
+      workloads.push(await chooseSlip(grader, slug, part), await chooseHalfWritten(slug, part));
   } finally {
     await grader.close();
   }
@@ -64,18 +77,19 @@ export async function* benchmarkSteps(): AsyncGenerator<BenchmarkResult> {
   }
 }
 
-const readSolution = (slug: string, file: string) =>
-  readFileSync(solutionPath(projectRoot, slug, file), "utf8");
+function readSolution(slug: string): StepFiles {
+  const names = listOverlayFiles([solutionPath(projectRoot, slug)]).filter((file) => file !== "index.ts");
+  return new Map(names.map((file) => [file, readFileSync(solutionPath(projectRoot, slug, file), "utf8")]));
+}
 
-/** Finds the wrong answer that changes only the part's main file, and whose first failure is nearest to the middle step. */
-async function chooseWorkload(grader: Grader, slug: string, id: string): Promise<StepWorkload> {
+/** Finds the wrong answer that changes only the part's main file, and whose first failure is in the earliest step after the first. */
+async function chooseSlip(grader: Grader, slug: string, id: string): Promise<StepWorkload> {
   const part = findPart(await loadRubric(projectRoot, slug), id);
   const steps = listStepHeadings(part);
   const findStep = (test: string) => steps.indexOf(part.headings?.[part.tests.indexOf(test)] ?? "");
-  const getDistance = (test: string) => Math.abs(findStep(test) - Math.floor(steps.length / 2));
   const candidates = [...readFailingTests(projectRoot, slug)]
     .filter(([, test]) => findStep(test) > 0)
-    .sort(([, a], [, b]) => getDistance(a) - getDistance(b));
+    .sort(([, a], [, b]) => findStep(a) - findStep(b));
   for (const [name, test] of candidates) {
     const overlay = buildVariantOverlay(projectRoot, slug, name);
     if (listOverlayFiles(overlay.slice(0, 1)).join() !== part.file) continue;
@@ -83,52 +97,77 @@ async function chooseWorkload(grader: Grader, slug: string, id: string): Promise
     const failure = tests.find(({ status }) => status !== "passed");
     if (!failure || !canRerun(failure) || findStep(failure.name) !== findStep(test)) continue;
     const description = `the wrong answer ${name}, which fails step ${findStep(test) + 1} of ${steps.length} of ${id}`;
-    return { slug, part, description, wrong: readFileSync(join(overlay[0] as string, part.file), "utf8") };
+    const files = readSolution(slug);
+    const wrong = readFileSync(join(overlay[0] as string, part.file), "utf8");
+    return { slug, part, description, files, wrong, fixed: files.get(part.file) as string };
   }
   throw new Error(`No wrong answer of ${id} changes only ${part.file}, and passes the first step.`);
 }
 
-/** Fails the step again, fixes it and breaks it, several times. After a pass, there is no step to run first. */
+/** Finds the lesson's code after a step near the middle, which fails the next step until the part's main file is edited. */
+async function chooseHalfWritten(slug: string, id: string): Promise<StepWorkload> {
+  const rubric = await loadRubric(projectRoot, slug);
+  const part = findPart(rubric, id);
+  const stepCount = listStepHeadings(part).length;
+  const snapshots = readStepSnapshots(projectRoot, rubric, id);
+  for (let step = Math.floor(stepCount / 2); step > 0; step--) {
+    const { files, quotation } = snapshots[step] as StepSnapshot;
+    const next = (snapshots[step + 1] as StepSnapshot).files;
+    const edited = [...next.keys()].filter((file) => next.get(file) !== files.get(file));
+    if (quotation === quietQuotations.todo || edited.join() !== part.file) continue;
+    const description = `the lesson's code after step ${step} of ${stepCount} of ${id}, which fails the next step`;
+    const versions = { wrong: files.get(part.file) as string, fixed: next.get(part.file) as string };
+    return { slug, part, description, files: new Map([...readSolution(slug), ...files]), ...versions };
+  }
+  throw new Error(`No step in the first half of ${id} fails until only ${part.file} is edited.`);
+}
+
+/** Fails the step again, fixes it and breaks it, several times. */
 async function compareWaits(
   host: string,
   workload: StepWorkload,
   grade: TimedGrading,
 ): Promise<BenchmarkResult[]> {
-  const { slug, part, description, wrong } = workload;
+  const { description, wrong, fixed } = workload;
   let edits = 0;
   // Every edit changes the code, so that no result is reused.
   const edit = (text: string) => grade(`${text}\nexport const edit${Date.now()}${++edits} = 0;\n`);
-  const samples = { fails: [] as number[], passes: [] as number[], whole: [] as number[] };
-  const requireStep = ({ stepMs }: GradingTimes) => {
-    if (stepMs === undefined) throw new Error(`${host}: no early result for ${description}.`);
-    return stepMs;
+  const samples = {
+    fails: [] as number[],
+    passes: [] as number[],
+    "is explained": [] as number[],
+    whole: [] as number[],
+  };
+  const requireTime = (ms: number | undefined) => {
+    if (ms === undefined) throw new Error(`${host}: a result of the step is missing for ${description}.`);
+    return ms;
   };
   await edit(wrong);
   for (let round = 0; round < rounds; round++) {
-    samples.fails.push(requireStep(await edit(wrong)));
-    samples.passes.push(requireStep(await edit(readSolution(slug, part.file))));
-    samples.whole.push((await edit(wrong)).totalMs);
+    samples.fails.push(requireTime((await edit(wrong)).stepMs));
+    samples.passes.push(requireTime((await edit(fixed)).stepMs));
+    const { explanationMs, totalMs } = await edit(wrong);
+    samples["is explained"].push(requireTime(explanationMs));
+    samples.whole.push(totalMs);
   }
-  const compare = (outcome: "fails" | "passes") =>
+  const compare = (outcome: Exclude<keyof typeof samples, "whole">) =>
     SideBySideResult.measure<keyof typeof samples, typeof samples>({
       name: `steps: ${host}, time until the current step ${outcome}, median of ${rounds}`,
       input: description,
       unit: "ms",
       data: samples,
       ours: outcome,
-      baseline: {
-        name: "grading and explaining the failing part, with no step run first",
-        implementation: "whole",
-      },
+      baseline: { name: "the time until every test of the failing part has run", implementation: "whole" },
       measure: (kind, data) => data[kind].toSorted((a, b) => a - b)[Math.floor(rounds / 2)] as number,
     });
-  return [await compare("fails"), await compare("passes")];
+  return [await compare("fails"), await compare("passes"), await compare("is explained")];
 }
 
 function measureWatchMode(workload: StepWorkload): Promise<BenchmarkResult[]> {
-  const { slug, part } = workload;
+  const { slug, part, files } = workload;
   return withTempFolder(async (folder) => {
     cpSync(solutionPath(projectRoot, slug), folder, { recursive: true });
+    for (const [file, text] of files) writeFileAtomic(join(folder, file), text);
     const args = ["grader/cli.mjs", "grade", part.part, "--against", folder, "--trust", "--watch"];
     const env = { ...process.env, WORKBOOK_STATELESS: "" };
     const watcher = new Subprocess(process.execPath, args, {
@@ -140,10 +179,13 @@ function measureWatchMode(workload: StepWorkload): Promise<BenchmarkResult[]> {
     const readRun = async (): Promise<GradingTimes> => {
       const start = performance.now();
       let stepMs: number | undefined;
+      let explanationMs: number | undefined;
       for (let line = await lines.next(); !line.done; line = await lines.next()) {
         if (/held you up now pass|grading the other steps/.test(line.value))
           stepMs ??= performance.now() - start;
-        if (line.value.includes("waiting for a save")) return { stepMs, totalMs: performance.now() - start };
+        if (line.value.includes("npm run replay")) explanationMs ??= performance.now() - start;
+        if (line.value.includes("waiting for a save"))
+          return { stepMs, explanationMs, totalMs: performance.now() - start };
       }
       throw new Error("Watch mode ended in the middle of a run.");
     };
@@ -162,15 +204,17 @@ function measureWatchMode(workload: StepWorkload): Promise<BenchmarkResult[]> {
 /** Grades the open part alone, and resolves to the `GradingTimes`. It runs in the page, so that no polling adds to them. */
 const gradeInPage = `new Promise((resolve) => {
   const start = performance.now();
-  let stepMs;
+  let stepMs, explanationMs;
   const observer = new MutationObserver(() => {
     const result = "[data-stage=running] .brief:is(.passed, .failed)";
     if (document.querySelector(result)) stepMs ??= performance.now() - start;
+    const failure = document.querySelector(".brief.failed")?.textContent;
+    if (failure && !failure.includes("looking for a small example")) explanationMs ??= performance.now() - start;
   });
-  observer.observe(document.querySelector("#outcome"), { subtree: true, childList: true });
+  observer.observe(document.querySelector("#outcome"), { subtree: true, childList: true, characterData: true });
   addEventListener("graded", () => {
     observer.disconnect();
-    resolve({ stepMs, totalMs: performance.now() - start });
+    resolve({ stepMs, explanationMs, totalMs: performance.now() - start });
   }, { once: true });
   document.querySelector(".page:not([hidden]) .your-turn").click();
 })`;
@@ -180,7 +224,7 @@ async function measureBook(
   base: string,
   workload: StepWorkload,
 ): Promise<BenchmarkResult[]> {
-  const { slug, part } = workload;
+  const { slug, part, files } = workload;
   const page = await browser.newPage({ serviceWorkers: "block", reducedMotion: "reduce" });
   // Without this attribute, the page keeps the code in the browser, and leaves exercises/ alone.
   await page.route("**/*.html", async (route) => {
@@ -189,9 +233,7 @@ async function measureBook(
   });
   // Type checking runs along with the grading, and would only add noise.
   await page.route(languageWorkerUrl, () => {});
-  const stored = listOverlayFiles([solutionPath(projectRoot, slug)])
-    .filter((file) => file !== "index.ts")
-    .map((file) => [`work/${slug}/${file}`, JSON.stringify({ text: readSolution(slug, file) })]);
+  const stored = [...files].map(([file, text]) => [`work/${slug}/${file}`, JSON.stringify({ text })]);
   await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(Object.fromEntries(stored))})`);
   await page.goto(`${base}${slug}.html`);
   await turnToPage(page, part.part);
