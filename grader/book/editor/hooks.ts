@@ -92,6 +92,7 @@ export function useGrading(
       onStepExplained: (result) => {
         explained = result;
         rememberFailures(result);
+        setState({ kind: "running", texts, timeMs, parts: progress, result });
       },
       onResult: (result) => {
         record(result.verdict.parts);

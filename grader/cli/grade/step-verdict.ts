@@ -20,10 +20,20 @@ export class StepVerdict {
   readonly #options: StepVerdictOptions;
   #part: PartVerdict | undefined;
   /** The lines that ended the verdict. It is undefined unless the verdict is on display. */
-  footer: readonly string[] | undefined;
+  #footer: readonly string[] | undefined;
 
   constructor(options: StepVerdictOptions) {
     this.#options = options;
+  }
+
+  /** Whether the verdict is on display, from its explanation to its last line. */
+  get isShown(): boolean {
+    return this.#footer !== undefined;
+  }
+
+  /** Returns those of some lines that the verdict didn't end with. */
+  omitShown(lines: readonly string[]): string[] {
+    return lines.filter((line) => !this.#footer?.includes(line));
   }
 
   /** Prints what follows the explanation. That includes the warnings, which are rare, and too slow to find to go above it. */
@@ -32,13 +42,13 @@ export class StepVerdict {
     setStatus(this.#formatActivity());
     const [warnings = []] = await Promise.all([search, this.#options.record(verdict)]);
     if (warnings.length > 0) print(["", ...formatWarnings(warnings).slice(0, -1)]);
-    this.footer = await this.#options.formatFooter({ ...verdict, warnings });
-    print([...this.footer, "", ...(canErase() ? [] : [this.#formatActivity()])]);
+    this.#footer = await this.#options.formatFooter({ ...verdict, warnings });
+    print([...this.#footer, "", ...(canErase() ? [] : [this.#formatActivity()])]);
   }
 
   /** Counts the tests on the status line, while the verdict is on display. */
   showProgress({ rubric, outcomes }: PartProgress): void {
-    if (!this.footer) return;
+    if (!this.isShown) return;
     const count = `${outcomes.size} of ${rubric.tests.length}`;
     setStatus(this.#formatActivity(rubric.part === this.#part?.rubric.part ? count : rubric.part));
   }
@@ -53,7 +63,7 @@ export class StepVerdict {
     if (!this.#part || !final) return false;
     if (hasSameFailures(this.#part, final)) return true;
     print(["The run of every test had another result, which is the one that counts:"]);
-    this.footer = undefined;
+    this.#footer = undefined;
     return false;
   }
 

@@ -1,6 +1,6 @@
 import type { ChapterTarget } from "#engine/compiler/targets.ts";
 import type { PartRubric, Rubric } from "#engine/course/rubric.ts";
-import { awaitsExample } from "#engine/report/failures.ts";
+import { awaitsExample, hasLoadError } from "#engine/report/failures.ts";
 import { type ContextLookup, formatNextStep } from "#engine/report/next-step.ts";
 import { isStillRunning } from "#engine/report/step-progress.ts";
 import { formatChapter, formatChapterBriefly } from "#engine/report/terminal.ts";
@@ -10,8 +10,10 @@ import {
   findCurrentStep,
   hasPendingTests,
   mergeVerdicts,
+  type PartVerdict,
   scoreChapter,
 } from "#engine/runner/score.ts";
+import { listStepEnds } from "#engine/session/failing-step.ts";
 import type { GradingSession, GradingSessionOptions, PartProgress } from "#engine/session/grading-session.ts";
 import { getLastingText } from "#engine/session/recheck-step.ts";
 import { createTerminalSession, formatRecheck, prepareWhileWaiting } from "./explain.ts";
@@ -92,8 +94,11 @@ export class WatchRun {
     const getContext = this.#getContext;
     const context = getContext(this.#rubric.chapter);
     const verdict = this.#merge([]);
-    if (!step.footer) this.#show([]);
-    else if (!step.confirm(verdict)) print(formatChapter(verdict, context));
+    const hasLoadErrors = verdict.parts.some(hasLoadError);
+    if (!step.isShown) this.#show([]);
+    // A mark is enough for the other parts, unless "Next" will point to an error in one of them.
+    else if (!step.confirm(mergeVerdicts(this.#rubric, this.#finished)) || hasLoadErrors)
+      print(formatChapter(verdict, context));
     else if (verdict.parts.length > 1) print(formatChapterBriefly(verdict, context));
     const { signal } = this.#options;
     return finishGrading(this.#grader, this.#request, [verdict], { getContext, step, signal });
@@ -146,7 +151,7 @@ export class WatchRun {
   /** Replaces the screen, unless it explains a failing step. With an `activity`, another screen is still to come. */
   #show(latest: readonly ChapterVerdict[], activity?: string): void {
     const getContext = this.#getContext;
-    if (this.#step.footer) {
+    if (this.#step.isShown) {
       // The other parts may take a minute, and the next save may cancel them.
       if (latest.length === 0) this.#record(latest);
       return;
@@ -157,9 +162,15 @@ export class WatchRun {
     print([...this.#header, ...formatChapter(verdict, context)]);
     if (activity === undefined) return;
     // Recording is slow enough to delay a failing step's explanation, which is recorded in turn.
-    if (!verdict.parts.some((part) => awaitsExample(part) && hasPendingTests(part))) this.#record(latest);
+    if (!verdict.parts.some((part) => this.#isAboutToBeExplained(part))) this.#record(latest);
     const hasNextStep = getExitStatus([verdict], getContext) !== 0 && !verdict.parts.some(awaitsExample);
     print([...(hasNextStep ? ["", formatNextStep([verdict], getContext)] : []), "", `… ${activity}`]);
+  }
+
+  #isAboutToBeExplained(part: PartVerdict): boolean {
+    if (needsFullReport(this.#request) || !awaitsExample(part) || !hasPendingTests(part)) return false;
+    const stepEnds = listStepEnds(this.#rubric, part.rubric);
+    return findCurrentStep(part)?.tests.some((test) => stepEnds.includes(test)) === true;
   }
 
   /** Saves what is known so far, because the next save may cancel the rest of this run. */

@@ -94,6 +94,7 @@ class WatchSession {
     try {
       this.#status = await this.#gradeAndPrint(change, signal);
     } catch (error) {
+      setStatus("");
       if (!signal.aborted) console.error(describeFullDisk(error) ?? (error as Error).message);
     }
     const duration = `${((performance.now() - startMs) / 1000).toFixed(1)} s`;

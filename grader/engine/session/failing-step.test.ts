@@ -6,7 +6,7 @@ import { type PartVerdict, scoreChapter, scorePart } from "../runner/score.ts";
 import { WorkerJournal } from "../runner/worker/journal.ts";
 import { runSelectedTests } from "../runner/worker/run-tests.ts";
 import { AssertionFailure } from "../testkit/assert.ts";
-import { hasSameFailures } from "./failing-step.ts";
+import { canExplainEarly, hasSameFailures } from "./failing-step.ts";
 import { GradingSession } from "./grading-session.ts";
 import type { GradingWorkers } from "./workers.ts";
 
@@ -58,7 +58,7 @@ async function grade(failing: readonly string[], course: Rubric = chapter, expla
 test("a failing step is explained before any later test runs, and then every test runs from the start", async () => {
   const { events, early, shownAfterward, final } = await grade(["carries", "sums"]);
   expect(events).toEqual(["digits", "carries", "long carries", "diagnosis", "explanation", ...tests]);
-  expect([...shownAfterward]).toEqual([early]);
+  expect([...shownAfterward]).toEqual([early, final]);
   expect(hasSameFailures(early!, final)).toBe(true);
 });
 
@@ -81,6 +81,16 @@ test.each([
   ["has a rule that fails every test", { ...chapter, rules: [{ failsEveryTest: true }] as never }],
 ])("nothing is explained early in a chapter that %s", async (_, course) => {
   expect((await grade(["carries"], course)).events).toEqual([...tests, "diagnosis"]);
+});
+
+test("the failure of an untouched part waits for the later tests, which may show that it isn't started", async () => {
+  const { early } = await grade(["carries"]);
+  const withFunction = (state: "stub" | "partial") => {
+    const next = { part: rubric.part, name: "add", where: "add.ts:3", state };
+    return { ...early!, progress: { written: 0, remaining: [next], next } };
+  };
+  expect(canExplainEarly(withFunction("stub"))).toBe(false);
+  expect(canExplainEarly(withFunction("partial"))).toBe(true);
 });
 
 test("a later test overturns an explanation only if the verdict would show it", async () => {

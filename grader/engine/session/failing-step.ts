@@ -1,7 +1,7 @@
 /* Decides when a failing step can be explained before the tests after it have run. */
 import { listLayerSlugs } from "../course/layers.ts";
 import { getStepNumber, listSteps, type PartRubric, type Rubric } from "../course/rubric.ts";
-import { listOpenTests, type PartVerdict } from "../runner/score.ts";
+import { isLoadError, listOpenTests, type PartVerdict } from "../runner/score.ts";
 
 /** Returns the title of the last test of each step whose failure can be explained at once. */
 export function listStepEnds({ chapter, rules }: Rubric, part: PartRubric): string[] {
@@ -10,6 +10,13 @@ export function listStepEnds({ chapter, rules }: Rubric, part: PartRubric): stri
   // After the numbered steps, a verdict shows points.
   const numbered = listSteps(part).filter(({ heading }) => getStepNumber(heading) !== undefined);
   return numbered.flatMap(({ tests }) => tests.slice(-1));
+}
+
+/** Returns whether a run that a step has stopped is enough for that step's verdict. */
+export function canExplainEarly({ status, tests, progress }: PartVerdict): boolean {
+  // An untouched part can fail on the code of an earlier one, and counts as not started once a later test reaches a `todo`.
+  const isUntouched = progress?.written === 0 && progress.remaining.every(({ state }) => state === "stub");
+  return status === "failed" && !isUntouched && !tests.some(isLoadError);
 }
 
 /**

@@ -9,7 +9,6 @@ import {
 import {
   type ChapterVerdict,
   hasPendingTests,
-  isLoadError,
   mergeVerdicts,
   type PartVerdict,
   type ResultsListener,
@@ -20,7 +19,7 @@ import {
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { defaultSeed } from "../testkit/context/settings.ts";
 import { blameLayers } from "./blame-layers.ts";
-import { listStepEnds } from "./failing-step.ts";
+import { canExplainEarly, hasSameFailures, listStepEnds } from "./failing-step.ts";
 import { createLayerExperiments } from "./layer-experiments.ts";
 import { type RecheckResult, recheckBlockingTest } from "./recheck-step.ts";
 import { isNextTask, substituteFailingLayers } from "./substitute-layers.ts";
@@ -80,37 +79,48 @@ export class GradingSession {
    * a failing step of the first part to `onFailingStep`.
    */
   async runTests(chapter: Rubric, parts: readonly PartRubric[]): Promise<ChapterVerdict> {
-    const { onFailingStep, onNextPart, onProgress } = this.#options;
     const onResults = await this.#recheck(parts);
     const names = parts.map(({ part }) => part);
-    const stepEnds = onFailingStep && parts[0] ? listStepEnds(chapter, parts[0]) : [];
+    const stepEnds = this.#options.onFailingStep && parts[0] ? listStepEnds(chapter, parts[0]) : [];
     if (stepEnds.length === 0) return await this.#workers.grade(names, onResults);
 
-    const first = await this.#workers.grade(names.slice(0, 1), onResults, stepEnds);
-    const part = first.parts[0] as PartVerdict;
-    // No step has stopped that run, so it was one of every test.
-    if (!hasPendingTests(part))
-      return names.length === 1
-        ? first
-        : mergeVerdicts(chapter, [first, await this.#workers.grade(names.slice(1), onResults)]);
-    if (part.status !== "failed" || part.tests.some(isLoadError))
-      return await this.#workers.grade(names, onResults);
+    const [current, others] = [names.slice(0, 1), names.slice(1)];
+    let verdict = await this.#workers.grade(current, onResults, stepEnds);
+    const part = verdict.parts[0] as PartVerdict;
+    // Unless a step has stopped that run, it was one of every test.
+    if (hasPendingTests(part))
+      verdict = canExplainEarly(part)
+        ? await this.#explainAndRunAll(verdict, part)
+        : await this.#workers.grade(current, onResults);
+    if (others.length === 0) return verdict;
+    return mergeVerdicts(chapter, [verdict, await this.#workers.grade(others, onResults)]);
+  }
 
-    onNextPart?.(first, part.rubric.part);
-    const explained = await this.diagnose(first, part);
+  /** Explains the step at which a run stopped, and then runs every test of its part. The result keeps that explanation. */
+  async #explainAndRunAll(stopped: ChapterVerdict, part: PartVerdict): Promise<ChapterVerdict> {
+    const { onFailingStep, onNextPart, onProgress } = this.#options;
+    const { rubric } = part;
+    onNextPart?.(stopped, rubric.part);
+    const explained = await this.diagnose(stopped, part);
     await onFailingStep?.(explained);
-    const ended = part.tests.filter(({ status }) => status !== "pending");
-    const reportLater = (later: PartProgress["outcomes"], running?: string) => {
-      const outcomes = new Map([...ended.map(({ name, outcome }) => [name, outcome] as const), ...later]);
-      onProgress?.({ rubric: part.rubric, outcomes, running, verdict: explained.parts[0] });
-    };
-    reportLater(new Map());
+    const outcomes = listEndedTests(part);
+    const showProgress = (later: PartProgress["outcomes"], running?: string) =>
+      onProgress?.({
+        rubric,
+        outcomes: new Map([...outcomes, ...later]),
+        running,
+        verdict: explained.parts[0],
+      });
+    showProgress(new Map());
     // Resuming would give the later tests a fresh instance of the code, and so perhaps other points than in a class.
-    return await this.#workers.grade(names, (rubric, results, running) =>
-      rubric.part === part.rubric.part
-        ? reportLater(results.outcomes, running)
-        : onResults?.(rubric, results, running),
+    const whole = await this.#workers.grade([rubric.part], (_, results, running) =>
+      showProgress(results.outcomes, running),
     );
+    const scored = whole.parts[0] as PartVerdict;
+    // The diagnosis is already known. Without it even for a moment, the reader would lose their place in the run.
+    const final = hasSameFailures(part, scored) ? await this.diagnose(whole, scored) : whole;
+    onProgress?.({ rubric, outcomes: listEndedTests(scored), verdict: final.parts[0] });
+    return final;
   }
 
   /** Runs the step that held up one of these parts, if any. Returns the listener that reports their progress from then on. */
@@ -161,6 +171,8 @@ export class GradingSession {
   async explain(final: ChapterVerdict): Promise<ChapterVerdict> {
     let verdict = final;
     for (const part of final.parts) {
+      // A failing step has been diagnosed already.
+      if (part.tests.some(({ isPrimary }) => isPrimary)) continue;
       if (this.#planDiagnosis(verdict, part)) this.#options.onNextPart?.(verdict, part.rubric.part);
       const checked = this.#nextTasks.has(part.rubric.part)
         ? part
@@ -189,7 +201,7 @@ export class GradingSession {
 
   #planDiagnosis({ rubric }: ChapterVerdict, part: PartVerdict) {
     const request = planDiagnosis(rubric.chapter, part, this.#options.seed ?? defaultSeed);
-    if (request?.stepEnd === undefined || !this.#options.onFailingStep) return request;
+    if (!request?.laterTests || !this.#options.onFailingStep) return request;
     // A step's hints name no suspects. Without them, the request is the same before and after the later tests.
     return { ...omitLaterTests(request), postponesRanking: true };
   }
@@ -210,4 +222,10 @@ export class GradingSession {
 function replacePart(verdict: ChapterVerdict, part: PartVerdict): ChapterVerdict {
   const parts = verdict.parts.map((old) => (old.rubric.part === part.rubric.part ? part : old));
   return { ...verdict, ...scoreChapter(verdict.rubric, parts, verdict.typeErrors) };
+}
+
+function listEndedTests({ tests }: PartVerdict): Map<string, TestOutcome> {
+  return new Map(
+    tests.filter(({ status }) => status !== "pending").map(({ name, outcome }) => [name, outcome]),
+  );
 }

@@ -9,6 +9,12 @@ const runningKey = "running";
 export function recordRunningTests(names: readonly string[]): void {
   if (names.length === 0) removeStored(runningKey);
   else writeBounded(runningKey, names.join("” or “"));
+  // A reader who leaves while the tests are running hasn't had a crash.
+  addEventListener("pagehide", clearRecord);
+}
+
+function clearRecord(): void {
+  removeStored(runningKey);
 }
 
 /** Returns the titles of the tests that were running when the tab last crashed, if any, and clears the record. */

@@ -65,9 +65,9 @@ async function investigate(
   shrunk: Diagnosis,
 ): Promise<Diagnosis> {
   const { effort = 1, postponesRanking, ignoredSettings } = request;
-  const upToStep = limitToStep(request);
+  const isLater = (test: number) => request.laterTests?.includes(test) === true;
   let sampled: Promise<TrialRun[]> | undefined;
-  const getTrials = () => (sampled ??= sampleTrials(upToStep, effort * budgets.sampling));
+  const getTrials = () => (sampled ??= sampleUpToStep(request, effort * budgets.sampling));
   const repeatable = run?.simulatedRun ?? run;
   const primary = run
     ? await createPrimaryTrial(shrunk.primary, { ...run, repeat: repeatable?.repeat }, budgets.causes)
@@ -83,21 +83,25 @@ async function investigate(
   const observe = (tested: DiagnosisRequest, trials: readonly TrialRun[]): PartObservations => {
     return { request: tested, thrownAt, code, primary, trace: run?.trace, trials };
   };
-  const [first] = send ? new SuspectRanking(observe(upToStep, await getTrials())).functions : [];
+  const getTrialsUpToStep = async () => (await getTrials()).filter(({ test }) => !isLater(test));
+  const [first] = send
+    ? new SuspectRanking(observe(omitLaterTests(request), await getTrialsUpToStep())).functions
+    : [];
   const isSenderSuspected =
     send && first && first.probability >= minConfidence && first.owner === code.findFunction(send.cause);
-  const needsLaterTests = !postponesRanking && request.stepEnd !== undefined;
-  const trials = await (needsLaterTests ? sampleTrials(request, effort * budgets.sampling) : getTrials());
+  const needsLaterTests = !postponesRanking && request.laterTests !== undefined;
+  const trials = needsLaterTests
+    ? await sampleTrials(request, effort * budgets.sampling)
+    : await getTrialsUpToStep();
   const observations = observe(request, trials);
   const ranking = isPostponed ? undefined : new SuspectRanking(observations);
   const shown = confirmed ?? (isSenderSuspected ? send : undefined);
   const explained = confirmed ? repeatable : run;
   const fixedLater =
     needsLaterTests && confirmed?.cause.isConfirmed ? await confirmed.findFixedTests(trials) : [];
-  const isLater = (test: number) => test > (request.stepEnd ?? Infinity);
   const withLater = confirmed && {
     ...confirmed,
-    fixedTests: [...confirmed.fixedTests, ...fixedLater.filter(isLater)],
+    fixedTests: [...confirmed.fixedTests.filter((test) => !isLater(test)), ...fixedLater.filter(isLater)],
   };
   const tests = request.tests
     .filter(({ hasFailed }) => hasFailed)
@@ -111,16 +115,21 @@ async function investigate(
   };
 }
 
+/** With fewer runs than this, a repair can't be confirmed. */
+const minRepeatableRuns = 3;
+
 /**
- * Returns a request for the tests that a cause rests on. A first step may have only one, which is too little to confirm a
- * repair. The next one is then sampled too, as a test that may have failed, whether or not it has been graded.
+ * Returns the runs that a cause rests on, which are those of the tests up to the failing step. A first step may have too
+ * few. The next tests are then sampled too, as tests that may have failed, whether or not they have been graded.
  */
-function limitToStep(request: DiagnosisRequest): DiagnosisRequest {
-  const { tests } = omitLaterTests(request);
-  return {
-    ...request,
-    tests: request.stepEnd === 0 ? [...tests, { index: 1, id: "", hasFailed: true }] : tests,
-  };
+async function sampleUpToStep(request: DiagnosisRequest, maxSteps: number): Promise<TrialRun[]> {
+  const trials = await sampleTrials(omitLaterTests(request), maxSteps);
+  for (const index of request.laterTests ?? []) {
+    if (trials.filter(({ run }) => run).length >= minRepeatableRuns) break;
+    const tests = [{ index, id: "", hasFailed: true }];
+    trials.push(...(await sampleTrials({ ...request, tests }, maxSteps / 4)));
+  }
+  return trials;
 }
 
 /** Returns a test's cause, if it has the primary failure's, and the best suspects among the functions that its failing runs used. */

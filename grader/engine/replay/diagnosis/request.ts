@@ -36,10 +36,10 @@ export interface DiagnosisRequest {
     readonly replay?: string | undefined;
   }[];
   /**
-   * If a numbered step failed, the position of its last test. The report doesn't depend on how the tests after it ended,
+   * If a numbered step failed, the positions of the tests after it. The report doesn't depend on how those ended,
    * so the failure can be explained before they are graded.
    */
-  readonly stepEnd?: number;
+  readonly laterTests?: readonly number[];
   /** The failures that could be the primary one, best first. A later one is used if its run is much shorter. */
   readonly candidates: readonly { readonly index: number; readonly replay: string }[];
   /** Scales the budgets for ranking suspects. With 0, the failure is only shrunk. It defaults to 1. */
@@ -84,6 +84,7 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
   const isRunaway = ({ outcome }: TestVerdict) => outcome.anomaly?.name === commonAnomalies.runawayLoop.name;
   const { heading = "", tests: ofStep = [] } = findCurrentStep(part) ?? {};
   const stepEnd = part.tests.findLastIndex(({ name }) => ofStep.includes(name));
+  const laterTests = [...part.tests.keys()].slice(stepEnd + 1);
   return {
     slug,
     part: part.rubric.part,
@@ -95,7 +96,7 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
         ? [{ index, id: test.id, hasFailed: test.status === "failed", replay: test.outcome.replay }]
         : [],
     ),
-    ...(getStepNumber(heading) !== undefined && part.tests.length > 1 && { stepEnd }),
+    ...(getStepNumber(heading) !== undefined && laterTests.length > 0 && { laterTests }),
     candidates: [primary, ...others].map((test) => ({
       index: part.tests.indexOf(test),
       replay: getReplay(test, seed),
@@ -109,8 +110,8 @@ export function planDiagnosis(slug: string, part: PartVerdict, seed: number): Di
 
 /** Returns a request without the tests that follow its failing step, if it has one. */
 export function omitLaterTests(request: DiagnosisRequest): DiagnosisRequest {
-  const { tests, stepEnd = Infinity } = request;
-  return { ...request, tests: tests.filter(({ index }) => index <= stepEnd) };
+  const { tests, laterTests = [] } = request;
+  return { ...request, tests: tests.filter(({ index }) => !laterTests.includes(index)) };
 }
 
 /** Returns a request that only shrinks and records one failure. */
