@@ -1,4 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { SubmissionSource } from "#engine/compiler/submission.ts";
 import { findCodePass, selectPassedFiles } from "#engine/course/backups/passed-code.ts";
 import { getFileLayer, toExercisePath } from "#engine/course/layers.ts";
 import { listStepHeadings, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
@@ -6,7 +7,7 @@ import type { PartSummary } from "#engine/progress/events.ts";
 import type { FailureReport } from "#engine/replay/failure-report.ts";
 import type { PassingRun } from "#engine/replay/passing-run.ts";
 import { summarizePart } from "#engine/report/part-summary.ts";
-import type { PartVerdict } from "#engine/runner/score.ts";
+import type { ChapterVerdict, PartVerdict } from "#engine/runner/score.ts";
 import type { PartProgress } from "#engine/session/grading-session.ts";
 import { getLastingText, type RecheckResult } from "#engine/session/recheck-step.ts";
 import { countSteps } from "../client/progress.ts";
@@ -62,7 +63,8 @@ export function useGrading(
     const texts = snapshotCode(workspace);
     const source = workspace.toSource();
     const timeMs = Date.now();
-    setState({ kind: "running", texts, timeMs, parts: [] });
+    const running = { kind: "running", texts, timeMs } as const;
+    setState({ ...running, parts: [] });
     setFailure(undefined);
     setRecheck(undefined);
     setExamples({});
@@ -87,12 +89,12 @@ export function useGrading(
       onProgress: (latest) => {
         progress = progress.map((old) => (old.rubric.part === latest.rubric.part ? latest : old));
         record(progress.flatMap(({ verdict }) => verdict ?? []));
-        setState({ kind: "running", texts, timeMs, parts: progress, result: explained });
+        setState({ ...running, parts: progress, result: explained });
       },
       onStepExplained: (result) => {
         explained = result;
         rememberFailures(result);
-        setState({ kind: "running", texts, timeMs, parts: progress, result });
+        setState({ ...running, parts: progress, result });
       },
       onResult: (result) => {
         record(result.verdict.parts);
@@ -108,13 +110,17 @@ export function useGrading(
     if (!result) return;
     // The recheck of earlier passes starts from the recorded progress.
     await record(result.verdict.parts);
-    for (const part of result.verdict.parts) rememberLayerPart(source, part);
-    // The page listens for this event to rerun its figures.
-    dispatchEvent(new CustomEvent("graded", { detail: result.verdict }));
+    announceVerdict(source, result.verdict);
     setState((current) => (current.kind === "done" ? { ...current, isFinal: true } : current));
   };
   const grading: GradingState = isSuperseded(state) ? idle : state;
   return { grading, examples, failure, recheck, stepsBefore, gradeParts, ...createActions(setState) };
+}
+
+function announceVerdict(source: SubmissionSource, verdict: ChapterVerdict): void {
+  for (const part of verdict.parts) rememberLayerPart(source, part);
+  // The page listens for this event to rerun its figures.
+  dispatchEvent(new CustomEvent("graded", { detail: verdict }));
 }
 
 /** Returns what stays on display after a worker has failed. */

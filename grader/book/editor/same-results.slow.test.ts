@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, inject, onTestFinished, test } from "vitest";
 import { findFile, listOverlayFiles, type Overlay } from "#engine/compiler/overlay.ts";
-import { listCoreChapters, writeSubmission } from "#engine/course/chapters.ts";
+import { findPart, listCoreChapters, loadRubric, writeSubmission } from "#engine/course/chapters.ts";
 import { listLayerSlugs, listLayers, selectLayerFiles, toLayerFiles } from "#engine/course/layers.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { Grader } from "#engine/runner/grader.ts";
@@ -184,9 +184,11 @@ describeBook("the browser and the CLI give the same verdict", () => {
   async function gradeInTerminal(slug: string, part: string, texts: FileContents): Promise<unknown[]> {
     rmSync(join(tempFolder, "exercises"), { recursive: true, force: true });
     const overlay = [writeSubmission(projectRoot, slug, texts, tempFolder)];
-    const options = { chapter: slug, overlay, parts: [part] };
-    const session = createSession(grader, options);
-    const verdict = await session.explain(await session.finalize(await grader.grade(options)));
+    const rubric = await loadRubric(projectRoot, slug);
+    // With this listener, a failing step is explained first, as it is by `npm run grade` and in the book.
+    const session = createSession(grader, { chapter: slug, overlay, onFailingStep() {} });
+    const graded = await session.runTests(rubric, [findPart(rubric, part)]);
+    const verdict = await session.explain(await session.finalize(graded));
     return JSON.parse(JSON.stringify(summarizeVerdict(verdict)).replaceAll(`${tempFolder}/`, ""));
   }
 

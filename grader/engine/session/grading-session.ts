@@ -84,7 +84,8 @@ export class GradingSession {
     const stepEnds = this.#options.onFailingStep && parts[0] ? listStepEnds(chapter, parts[0]) : [];
     if (stepEnds.length === 0) return await this.#workers.grade(names, onResults);
 
-    const [current, others] = [names.slice(0, 1), names.slice(1)];
+    const current = names.slice(0, 1);
+    const others = names.slice(1);
     let verdict = await this.#workers.grade(current, onResults, stepEnds);
     const part = verdict.parts[0] as PartVerdict;
     // Unless a step has stopped that run, it was one of every test.
