@@ -36,7 +36,7 @@ export class FailoverChecker {
   }
 
   /** Returns true if every server has the latest leader's log, and otherwise describes one that doesn't. */
-  checkConverged(): true | string {
+  checkConverged(): true | Violation {
     const sim = this.#sim;
     if (!sim) return "nothing has happened yet.";
     const epoch = Math.max(...this.#leaders.keys());
@@ -48,10 +48,12 @@ export class FailoverChecker {
       const i = Math.max(log.length, expected.length) - 1;
       if (log.length === expected.length && log.every((entry, n) => entry.epoch === expected[n]?.epoch))
         continue;
-      return (
-        `${id} hasn't converged on ${leader}, which leads epoch ${epoch}: ${leader} has ` +
-        `${expected.length} entries and ${id} has ${log.length}, and they differ at LSN ${i + 1}.`
-      );
+      return {
+        text:
+          `${id} hasn't converged on ${leader}, which leads epoch ${epoch}: ${leader} has ` +
+          `${expected.length} entries and ${id} has ${log.length}, and they differ at LSN ${i + 1}.`,
+        about: [id, leader],
+      };
     }
     return true;
   }

@@ -1,6 +1,6 @@
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
-import type { Application, Context, NodeId } from "#lib/sim";
+import type { Application, Context, NodeId, Violation } from "#lib/sim";
 import type { Exercise, FailoverDone } from "#protocol/03-leader-follower";
 import { anomalies } from "../rules.ts";
 import { FailoverChecker } from "./failover-checker.ts";
@@ -110,9 +110,12 @@ class Operator implements Application<ServerMessage, "retry"> {
     this.#shouldIssue = shouldIssue;
   }
 
-  checkDone(): true | string {
+  checkDone(): true | Violation {
     if (this.#index === this.#pauses.length) return true;
-    return `the operator of ${this.#self} sent StartFailover, but never got FailoverDone.`;
+    return {
+      text: `the operator of ${this.#self} sent StartFailover, but never got FailoverDone.`,
+      about: [this.#self],
+    };
   }
 
   onStart(ctx: Context<ServerMessage, "retry">): void {

@@ -92,10 +92,13 @@ class FollowerChecker implements Invariant {
     this.#history = history;
   }
 
-  checkCaughtUp(): true | string {
+  checkCaughtUp(): true | Violation {
     const lagging = [...this.#acked].find(([, { highest }]) => highest < this.#end);
     if (lagging === undefined) return true;
-    return `${lagging[0]} has acknowledged LSN ${lagging[1].highest}, but the leader is at LSN ${this.#end}.`;
+    return {
+      text: `${lagging[0]} has acknowledged LSN ${lagging[1].highest}, but the leader is at LSN ${this.#end}.`,
+      about: [lagging[0]],
+    };
   }
 
   onEvent(event: SimEvent, sim: Simulation): Violation | undefined {

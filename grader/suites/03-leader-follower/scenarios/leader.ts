@@ -106,11 +106,15 @@ class LeaderChecker implements Invariant {
     this.#plan = plan;
   }
 
-  checkCaughtUp(): true | string {
+  checkCaughtUp(): true | Violation {
     const end = Math.max(0, ...this.#history.operations.map((operation) => operation.output ?? 0));
     for (const id of followers) {
       const lsn = this.#sim ? readFollowerLsn(this.#sim.disk(id)) : 0;
-      if (lsn < end) return `${id} is at LSN ${lsn}, but the leader has acknowledged a write at LSN ${end}.`;
+      if (lsn < end)
+        return {
+          text: `${id} is at LSN ${lsn}, but the leader has acknowledged a write at LSN ${end}.`,
+          about: [id],
+        };
     }
     return true;
   }

@@ -182,7 +182,7 @@ export function withFinalReads(scenarioCtx: ScenarioContext, workload: Workload)
             // Shrinking may have removed the final read.
             if (!isFinalRead(history, findLastRead(history, first, key), workload.healedMs)) continue;
             const text = findDivergence(prober, key, [...nodes]);
-            if (text) return `${first} has read ${key}, but ${text}`;
+            if (text) return { text: `${first} has read ${key}, but ${text}`, about: [key] };
           }
           return isDone() || `${first} hasn't finished reading every key.`;
         },
@@ -230,10 +230,12 @@ export function withPurgeCheck(scenarioCtx: ScenarioContext, workload: Workload)
           if (clients.get(first)?.isDone && !isDeleted()) return true; // Shrinking removed the delete.
           const node = workload.config.replicas.find((id) => prober.lastRowOf(id, "brief") !== null);
           if (node === undefined) return true;
-          return (
-            'n1 deleted the key "brief" with no faults active, and the grace period has passed. ' +
-            `Expected ${node} to have no row, got ${formatRow(prober.lastRowOf(node, "brief"))}.`
-          );
+          return {
+            text:
+              'n1 deleted the key "brief" with no faults active, and the grace period has passed. ' +
+              `Expected ${node} to have no row, got ${formatRow(prober.lastRowOf(node, "brief"))}.`,
+            about: ["brief", node],
+          };
         },
       },
     ],
@@ -256,7 +258,7 @@ export function withConvergenceCheck(scenarioCtx: ScenarioContext, workload: Wor
         check: () => {
           for (const key of keys) {
             const text = findDivergence(prober, key, workload.config.replicas);
-            if (text) return text;
+            if (text) return { text, about: [key] };
           }
           return true;
         },

@@ -104,12 +104,19 @@ export function newThenOld(scenarioCtx: ScenarioContext, writeBack: boolean): Cl
         anomaly: anomalies.stalledOperation,
         check: () => {
           const open = history.operations.find(({ outcome }) => outcome === "open");
-          if (open) return `${open.process}'s ${formatAction(open.input)} never got a reply.`;
+          if (open)
+            return {
+              text: `${open.process}'s ${formatAction(open.input)} never got a reply.`,
+              operations: [open.id],
+            };
           const failed = history.operations.find(
             ({ input, outcome }) => input.op === "get" && outcome !== "ok",
           );
           if (failed)
-            return `expected ${failed.process}'s get ${key} to succeed, got ${formatOutcome(failed)}.`;
+            return {
+              text: `expected ${failed.process}'s get ${key} to succeed, got ${formatOutcome(failed)}.`,
+              operations: [failed.id],
+            };
           return gets() === 2 || "the reads haven't started.";
         },
       },

@@ -76,7 +76,10 @@ export function missedDelete(
         check: () => {
           const failed = history.operations.find(({ outcome }) => outcome !== "ok");
           if (failed)
-            return `expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
+            return {
+              text: `expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`,
+              operations: [failed.id],
+            };
           return done() === 5 || `only ${done()} of 5 operations completed.`;
         },
       },
@@ -136,7 +139,10 @@ export function staleHint(scenarioCtx: ScenarioContext): Cluster<Exercise> {
         check: () => {
           const failed = history.operations.find(({ outcome }) => outcome !== "ok");
           if (failed)
-            return `expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
+            return {
+              text: `expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`,
+              operations: [failed.id],
+            };
           return done() === 3 || `only ${done()} of 3 operations completed.`;
         },
       },
@@ -186,7 +192,10 @@ export function missedWrite(scenarioCtx: ScenarioContext): Cluster<Exercise> {
         check: () => {
           const failed = history.operations.find(({ outcome }) => outcome !== "ok");
           if (failed)
-            return `expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
+            return {
+              text: `expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`,
+              operations: [failed.id],
+            };
           const row = prober.lastRowOf("n3", key);
           if (row?.value === "v2") return done() === 3 || `only ${done()} of 3 operations completed.`;
           return `n3 missed put ${key} = v2, and then read ${key} from n1 and itself. Expected it to have v2, got ${formatRow(row)}.`;

@@ -132,10 +132,13 @@ class Administrator implements Application<Message, { readonly wake: string }> {
     this.#shouldIssue = shouldIssue;
   }
 
-  missing(): true | string {
+  missing(): true | Violation {
     if (this.#index >= this.#count) return true;
     return this.#assignment
-      ? `an administrator tried to assign ${this.#assignment.shard} to ${this.#assignment.to}, but never learned that it had succeeded.`
+      ? {
+          text: `an administrator tried to assign ${this.#assignment.shard} to ${this.#assignment.to}, but never learned that it had succeeded.`,
+          about: [this.#assignment.shard],
+        }
       : "an administrator didn't finish its reassignments.";
   }
 

@@ -1,6 +1,6 @@
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
-import type { Application, Context, NodeId } from "#lib/sim";
+import type { Application, Context, NodeId, Violation } from "#lib/sim";
 import {
   type Command,
   type Exercise,
@@ -168,11 +168,13 @@ class Operator implements Application<MoveMessage, Wake> {
     this.#shouldIssue = shouldIssue;
   }
 
-  missing(): true | string {
+  missing(): true | Violation {
     const move = this.#moves[this.#index];
     return (
-      move === undefined ||
-      `the operator requested a migration of ${move.shard} to ${move.to}, but never got Moved.`
+      move === undefined || {
+        text: `the operator requested a migration of ${move.shard} to ${move.to}, but never got Moved.`,
+        about: [move.shard, move.to],
+      }
     );
   }
 

@@ -1,6 +1,6 @@
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
-import type { Application, Context, NodeId } from "#lib/sim";
+import type { Application, Context, NodeId, Violation } from "#lib/sim";
 import type { Exercise, GetReply, StoreMessage, Vector } from "#protocol/08-clocks";
 import { anomalies } from "../rules.ts";
 import { createStoreInvariants, WriteTracker } from "./store-invariants.ts";
@@ -138,15 +138,22 @@ class Auditor implements Application<StoreMessage, "audit"> {
     return this.#values.get(`${server} ${key}`);
   }
 
-  checkConvergence(): true | string {
+  checkConvergence(): true | Violation {
     const { servers, keys } = this.#plan;
     for (const key of keys) {
       const results = servers.map((server) => this.valuesOf(server, key));
       for (const [i, result] of results.entries()) {
-        if (!result) return `${servers[i]} didn't reply to a Get of ${key}.`;
+        if (!result)
+          return {
+            text: `${servers[i]} didn't reply to a Get of ${key}.`,
+            about: [key, ...servers.slice(i, i + 1)],
+          };
         if (result.join() === results[0]?.join()) continue;
         const states = servers.map((server, n) => `${server} has ${results[n]?.join(" and ") || "nothing"}`);
-        return `replicas diverged on ${key} after the writes stopped: ${states.join(", ")}.`;
+        return {
+          text: `replicas diverged on ${key} after the writes stopped: ${states.join(", ")}.`,
+          about: [key],
+        };
       }
     }
     return true;

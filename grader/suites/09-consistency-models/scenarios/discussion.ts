@@ -128,11 +128,14 @@ function checkWhenDone(
   return { anomaly, onEvent: (_event, sim) => (isDone() ? check(sim) : undefined), onEnd: check };
 }
 
-function findDivergence(probes: readonly ConvergenceProbe[], keys: readonly string[]): string | undefined {
+function findDivergence(probes: readonly ConvergenceProbe[], keys: readonly string[]): Violation | undefined {
   for (const key of keys) {
     const values = probes.map(({ seen }) => (seen.has(key) ? formatValue(seen.get(key)) : "no reply yet"));
     if (new Set(values).size > 1 || !probes[0]?.seen.has(key)) {
-      return `the replicas disagree on ${key}: ${probes.map(({ self }, i) => `${self} returns ${values[i]}`).join(", ")}.`;
+      return {
+        text: `the replicas disagree on ${key}: ${probes.map(({ self }, i) => `${self} returns ${values[i]}`).join(", ")}.`,
+        about: [key],
+      };
     }
   }
   return undefined;

@@ -166,9 +166,27 @@ export class BankClients implements Application<Message, ClientTimer> {
     if (isFullAudit && total !== this.#total)
       this.wrongTotal ??= {
         text: describeWrongTotal(ref, reads, total, this.#total),
+        about: this.#findUnexplained(reads),
         operations: [operation.id],
       };
     this.#complete(ctx, client, "ok", output);
+  }
+
+  /** Returns the first account whose balance doesn't follow from the transfers that are known to have committed, and its node. */
+  #findUnexplained(reads: readonly ReadResult[]): string[] {
+    const initialBalance = this.#total / Object.keys(this.#placement).length;
+    const wrong = reads.filter(({ account, balance }) => {
+      const own = this.observations.filter((other) => other.account === account);
+      return balance !== own.reduce((sum, { amount }) => sum + amount, initialBalance);
+    });
+    // A transfer whose outcome no client learned may account for the difference.
+    const unknown = this.#history.operations.filter(
+      ({ outcome }) => outcome === "info" || outcome === "open",
+    );
+    const isCertain = ({ account }: ReadResult) =>
+      !unknown.some(({ input }) => input.some(({ type, key }) => type === "write" && key === account));
+    const read = wrong.find(isCertain) ?? wrong[0];
+    return read ? [read.account, this.#placement[read.account] as NodeId] : [];
   }
 
   #complete(

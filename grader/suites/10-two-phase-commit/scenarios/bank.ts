@@ -3,7 +3,7 @@ import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Invariant, NodeId, SimEvent } from "#lib/sim";
-import type { Exercise, Placement } from "#protocol/10-two-phase-commit";
+import type { Exercise, Placement, TransactionId } from "#protocol/10-two-phase-commit";
 import { anomalies } from "../rules.ts";
 import {
   BankClients,
@@ -44,7 +44,7 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
     },
   );
   const clients = clientsByCoordinator.map(([, application]) => application);
-  const noVotes = new NoVoteTracker();
+  const votes = new VoteTracker();
   const coordinators = clientsByCoordinator.map(
     ([id]) => [id, (work: Exercise) => new work.Coordinator(timeouts)] as const,
   );
@@ -69,7 +69,7 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
     } as never,
     history: history as History<unknown, unknown>,
     invariants: [
-      noVotes,
+      votes,
       ...toInvariants([atomicity(), unanimityPerResult()], "messages").map(focusOnTransaction),
       conservation(clients),
       completeResults(clients),
@@ -85,7 +85,13 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
           const missing = clients
             .map((group) => group.describeUnfinished())
             .find((text) => text !== undefined);
-          return missing === undefined || `${missing} ${noVotes.last ?? "No participant has voted no."}`;
+          if (missing === undefined) return true;
+          if (!votes.lastNo) return `${missing} No participant has voted no.`;
+          const { node, id } = votes.lastNo;
+          const text =
+            `${missing} The last no vote came from ${node}, on ${id}, ` +
+            "so check whether it is still in doubt about an earlier transaction.";
+          return { text, about: [node, ...votes.listUndecided(node).slice(0, 1)] };
         },
       },
     ],
@@ -109,19 +115,26 @@ function focusOnTransaction(invariant: Invariant): Invariant {
   };
 }
 
-/** Never fails. It remembers the last no vote, to help explain a run that gets stuck. */
-class NoVoteTracker implements Invariant {
+/** Never fails. It remembers the last no vote and the undecided yes votes, to help explain a run that gets stuck. */
+class VoteTracker implements Invariant {
   readonly anomaly = anomalies.stuckTransaction;
-  last: string | undefined;
+  lastNo: { readonly node: NodeId; readonly id: TransactionId } | undefined;
+  readonly #undecided = new Map<NodeId, Set<TransactionId>>();
+
+  /** Lists the transactions that a participant has voted yes on, and whose outcome it hasn't reported, oldest first. */
+  listUndecided(node: NodeId): TransactionId[] {
+    return [...(this.#undecided.get(node) ?? [])];
+  }
 
   onEvent(event: SimEvent): undefined {
     for (const effect of event.inApp ? [] : event.effects) {
       if (effect.effect !== "send") continue;
       const message = effect.message as Message;
-      if (message.type !== "Vote" || message.yes) continue;
-      this.last =
-        `The last no vote came from ${event.node}, on ${message.id}, ` +
-        "so check whether it is still in doubt about an earlier transaction.";
+      if (message.type === "Decided") this.#undecided.get(event.node)?.delete(message.id);
+      if (message.type !== "Vote") continue;
+      if (message.yes)
+        this.#undecided.set(event.node, (this.#undecided.get(event.node) ?? new Set()).add(message.id));
+      else this.lastNo = { node: event.node, id: message.id };
     }
   }
 }

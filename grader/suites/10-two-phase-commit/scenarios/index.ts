@@ -170,9 +170,12 @@ function terminationScenario(
               const stuck = script.inDoubt.find((id) => decided.get(id) !== outcome);
 
               return (
-                stuck === undefined ||
-                "c crashed permanently, but the participants can work out the outcome. " +
-                  `The outcome at ${stuck}: expected ${outcome}, got ${decided.get(stuck) ?? "none"}.`
+                stuck === undefined || {
+                  text:
+                    "c crashed permanently, but the participants can work out the outcome. " +
+                    `The outcome at ${stuck}: expected ${outcome}, got ${decided.get(stuck) ?? "none"}.`,
+                  about: [stuck],
+                }
               );
             },
           },

@@ -93,6 +93,10 @@ export function createLogCluster(setting: ScenarioContext, plan: LogPlan): Clust
     );
     return [...(logs[0] ?? [])].filter((value) => logs.every((log) => log.has(value))).length;
   };
+  const findSlowestLearner = () => {
+    const countApplied = (id: NodeId) => checker.byLeader.get(id)?.size ?? 0;
+    return leaders.toSorted((a, b) => countApplied(a) - countApplied(b)).slice(0, 1);
+  };
   return {
     nodes: {
       ...Object.fromEntries(acceptors.map((id) => [id, ({ Acceptor }: Exercise) => new Acceptor() as never])),
@@ -110,9 +114,12 @@ export function createLogCluster(setting: ScenarioContext, plan: LogPlan): Clust
       {
         anomaly: anomalies.stalledConsensus,
         check: () =>
-          countAppliedEverywhere() >= 3 ||
-          "of the commands proposed after the faults stopped, " +
-            `expected at least 3 to be applied by every learner, got ${countAppliedEverywhere()}.`,
+          countAppliedEverywhere() >= 3 || {
+            text:
+              "of the commands proposed after the faults stopped, " +
+              `expected at least 3 to be applied by every learner, got ${countAppliedEverywhere()}.`,
+            about: findSlowestLearner(),
+          },
       },
     ],
     completed: () => Math.max(0, ...[...checker.byLeader.values()].map((log) => log.size)),

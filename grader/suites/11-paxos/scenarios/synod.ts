@@ -96,7 +96,12 @@ export function createSynodCluster(setting: ScenarioContext, plan: SynodPlan): C
         anomaly: anomalies.stalledConsensus,
         check: () => {
           const waiting = [...apps].filter(([, { learned }]) => !learned).map(([id]) => id);
-          return waiting.length === 0 || `${waiting.join(" and ")} never reported a chosen value.`;
+          return (
+            waiting.length === 0 || {
+              text: `${waiting.join(" and ")} never reported a chosen value.`,
+              about: waiting,
+            }
+          );
         },
       },
     ],

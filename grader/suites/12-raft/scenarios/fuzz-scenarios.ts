@@ -125,7 +125,10 @@ const elections = scenario<Exercise>({
             )
               return true;
             const terms = mirrors.map((mirror) => `${mirror.id} in term ${mirror.term}`).join(", ");
-            return `no leader is recognized by every server: ${terms}.`;
+            return {
+              text: `no leader is recognized by every server: ${terms}.`,
+              about: mirrors.filter((mirror) => mirror.term < term).map(({ id }) => id),
+            };
           },
         },
       ],

@@ -1,7 +1,7 @@
 import { historyInvariant, kv, linearizable, toInvariants } from "#lib/check";
 import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
-import type { Invariant, NodeId, SimEvent, Simulation } from "#lib/sim";
+import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
 import type { Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
 import { anomalies } from "../rules.ts";
 import { config } from "./config.ts";
@@ -120,7 +120,7 @@ export class RaftCluster {
   }
 
   /** Describes why the cluster hasn't made progress since the faults ended, or returns undefined if it has. */
-  describeLag(): string | undefined {
+  describeLag(): Violation | undefined {
     const { faultsMs = 0 } = this.#plan;
     if (this.#goalIndex === Number.POSITIVE_INFINITY) {
       for (const { outcome, invokedMs, returnedMs } of this.history.operations) {
@@ -136,10 +136,12 @@ export class RaftCluster {
     }
     const late = this.members.find((id) => this.store(id).lastApplied < this.#goalIndex);
     if (late === undefined) return undefined;
-    return (
-      `entry ${this.#goalIndex} was committed after the faults ended, ` +
-      `but the member ${late} has applied its log only through index ${this.store(late).lastApplied}.`
-    );
+    return {
+      text:
+        `entry ${this.#goalIndex} was committed after the faults ended, ` +
+        `but the member ${late} has applied its log only through index ${this.store(late).lastApplied}.`,
+      about: [late],
+    };
   }
 
   /** Shuts down each server whose removal is committed, and keeps it down. */

@@ -125,7 +125,12 @@ function createCluster(
         anomaly: anomalies.stuckWorker,
         check: () => {
           const stuck = apps.find(({ remaining }) => remaining.length > 0);
-          return stuck ? `${stuck.worker} never finished appending ${stuck.remaining[0]?.item}.` : true;
+          return stuck
+            ? {
+                text: `${stuck.worker} never finished appending ${stuck.remaining[0]?.item}.`,
+                about: [stuck.worker],
+              }
+            : true;
         },
       },
     ],

@@ -3,7 +3,7 @@ import { History, type Operation as HistoryOperation } from "#lib/history";
 import { ReplicatedLog } from "#lib/log";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
-import type { Application, Context, Json, NodeId, Simulation } from "#lib/sim";
+import type { Application, Context, Json, NodeId, Simulation, Violation } from "#lib/sim";
 import type { Exercise, Operation, ServerConfig, ServerMessage } from "#protocol/13-replicated-kv";
 import { anomalies } from "../rules.ts";
 
@@ -91,9 +91,9 @@ export class StoreClient implements Application<ServerMessage, "next" | "again">
 }
 
 /** Returns true if every client has finished, or else a message naming one that hasn't. */
-export function checkAllDone(clients: readonly (readonly [NodeId, StoreClient])[]): true | string {
+export function checkAllDone(clients: readonly (readonly [NodeId, StoreClient])[]): true | Violation {
   const waiting = clients.find(([, client]) => !client.isDone);
-  return waiting ? `${waiting[0]} is still waiting for a reply.` : true;
+  return waiting ? { text: `${waiting[0]} is still waiting for a reply.`, about: [waiting[0]] } : true;
 }
 
 /** Converts an operation to the form that the linearizability checker expects. */

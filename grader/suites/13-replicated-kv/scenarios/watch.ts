@@ -139,7 +139,12 @@ export function watchCluster(
         check() {
           const last = new Map(one.map((change) => [change.key, change]));
           const old = [...last.values()].find(({ ttlMs }) => ttlMs !== undefined);
-          return !old || `${formatChange(old)} was put with ttlMs = ${old.ttlMs}, and still exists.`;
+          return (
+            !old || {
+              text: `${formatChange(old)} was put with ttlMs = ${old.ttlMs}, and still exists.`,
+              about: [old.key],
+            }
+          );
         },
       },
     ],

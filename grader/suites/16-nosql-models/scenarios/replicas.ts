@@ -138,15 +138,17 @@ function findStrandedEdit(users: readonly User[]): Violation | undefined {
   return undefined;
 }
 
-function findDivergence([first, ...others]: readonly User[]): string | undefined {
+function findDivergence([first, ...others]: readonly User[]): Violation | undefined {
   for (const id of documents)
     for (const other of others) {
       const [here, there] = [first!, other].map(({ seen }) => seen.get(id) ?? []);
       if (serializeLeaves(here!) !== serializeLeaves(there!))
-        return (
-          `the replicas of ${id} have diverged: ${first!.self} has the leaves ${formatLeaves(here!)}, ` +
-          `but ${other.self} has ${formatLeaves(there!)} (each lists its winner first).`
-        );
+        return {
+          text:
+            `the replicas of ${id} have diverged: ${first!.self} has the leaves ${formatLeaves(here!)}, ` +
+            `but ${other.self} has ${formatLeaves(there!)} (each lists its winner first).`,
+          about: [id, first!.self, other.self],
+        };
     }
   return undefined;
 }
