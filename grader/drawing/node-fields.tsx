@@ -25,7 +25,7 @@ const maxValueLength = 46;
 /** A value that has no other version to compare it with may take a few lines. */
 const maxWholeLength = 140;
 /** A longer path doesn't fit into the first column. */
-const maxPathLength = 16;
+const maxPathLength = 14;
 const maxDifferences = 4;
 /** More unchanged fields than this are folded with the settings. */
 const maxUnchangedFields = 12;

@@ -26,6 +26,8 @@ export interface SliceRequest {
   readonly faultLines: readonly EventLine[];
   /** The lines that put the nodes into their state, best first. They are taken regardless of their height. */
   readonly milestones: readonly EventLine[];
+  /** The handlers that may hold the bug, best first. They get the lines that the milestones leave, and at least a few. */
+  readonly likelyCauses: readonly EventLine[];
   /** Further changes to that state, best first. They come before any causes, and may take a little more than the room. */
   readonly changes: readonly EventLine[];
   /** The values that the failure is about, apart from the names of nodes. */
@@ -58,8 +60,10 @@ const lengths = {
   max: 8,
 };
 
-/** The number of events that the run's diagram has room for. Only the witnesses, their causes and the faults may exceed it. */
+/** The number of events that the run's diagram has room for. Only the witnesses, the faults and a few causes may exceed it. */
 const maxLines = 14;
+/** The number of likely causes that are added even if there is no room. */
+const minLikelyCauses = 4;
 /** The multiple of the height to aim for at which the `changes` stop. */
 const maxChangesHeight = 1.3;
 
@@ -103,6 +107,9 @@ export function sliceTrace(request: SliceRequest): EventLine[] {
   for (const line of request.faultLines) if (!taken.has(line)) take(line, lengths.lead);
   for (const line of request.milestones)
     if (taken.size < maxLines && !taken.has(line)) take(line, lengths.lead);
+  const causes = request.likelyCauses.filter((line) => !taken.has(line));
+  for (const line of causes.slice(0, Math.max(minLikelyCauses, maxLines - taken.size)))
+    take(line, lengths.lead);
   for (const line of request.changes) {
     const height = maxHeight - room + measureHeight(line);
     const fits = taken.size < maxLines && height <= maxChangesHeight * maxHeight;

@@ -5,7 +5,9 @@ import { describeFaults, type FaultDescription } from "./fault-text.ts";
 import { describeFaultsInForce } from "./faults-in-force.ts";
 import { type FoldedLines, foldRepeats } from "./fold-repeats.ts";
 import { formatValue } from "./format-value.ts";
+import { findOrigin } from "./key-events/handlers.ts";
 import { findFaultLines } from "./key-events/key-faults.ts";
+import { findLikelyCauses } from "./key-events/likely-causes.ts";
 import { findStuckState } from "./key-events/stuck-state.ts";
 import { type LayoutInput, TraceLayout } from "./layout.ts";
 import { LineTopics } from "./line-topics.ts";
@@ -72,7 +74,8 @@ const minSilenceMs = 20;
  * A short run is shown whole, because any selection may omit the cause. For a longer one, it starts from the witnesses:
  * the event at which the check failed, the events and operations that the failure lists,
  * and one event for each subject. It adds the faults, the writes and deletions of the subjects' records, and the last
- * changes to the state that went wrong or got stuck. From there it follows causes back until there is no more room.
+ * changes to the state that went wrong or got stuck, and in a cluster the handlers that are likeliest to hold the bug.
+ * From there it follows causes back until there is no more room.
  *
  * @example
  * const trace = new Trace({ states: true });
@@ -107,11 +110,19 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   const stuckLines = stuck?.lines ?? [];
   const faultLines = findFaultLines(trace, events, faults, witnesses);
   const past = dropAftermath(events, witnesses, faultLines);
+  const isWhole = all.length <= Math.min(maxWholeEvents, 2 * maxHeight);
+  const likelyCauses =
+    isWhole || trace.nodes.size < 2
+      ? []
+      : findLikelyCauses({ trace, lines: past, memory, witnesses, subjects: named, names, isStall });
+  const origins = new Set([...witnesses].map(({ row }) => findOrigin(trace, row)));
   const isPinned = (line: EventLine) =>
     witnesses.has(line) ||
+    likelyCauses.includes(line) ||
+    (trace.nodes.size > 1 && origins.has(line.row.number)) ||
     stuckLines.includes(line) ||
     (faultRows.has(line.row.number) && (line.row.kind !== "lost" || faultLines.includes(line)));
-  const isWhole = all.length <= Math.min(maxWholeEvents, 2 * maxHeight);
+
   const { lines, repeats }: FoldedLines = isWhole
     ? { lines: all, repeats: new Map() }
     : foldRepeats(past, trace.nodes, isPinned, (line) => memory.hasChanged(line));
@@ -132,7 +143,9 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     isWhole ||
     (lines.length <= maxHeight && lines.reduce((sum, line) => sum + measureHeight(line), 0) <= 2 * maxHeight);
   const search = { ...run, isStall, state, restore, subjects: named, faultLines, stuckLines };
-  const shown = isShort ? lines : selectLines(search, { topics, leads, maxHeight, measureHeight });
+  const shown = isShort
+    ? lines
+    : selectLines(search, { topics, leads, likelyCauses, maxHeight, measureHeight });
   const absent = subjects.filter((subject) => topics.listMentions(subject).length === 0);
   const opening = listOpeningRemarks({ ...run, all, shown, absent, showsTimers }, options);
   const isSilent = trace.endMs > (all.at(-1)?.row.ms ?? 0) + minSilenceMs;
@@ -159,7 +172,7 @@ function dropAftermath(
 /** Selects the key events of a long run. A line that was folded into another is never among them. */
 function selectLines(
   run: Omit<MilestoneSearch, "values">,
-  slice: Pick<SliceRequest, "topics" | "leads" | "maxHeight" | "measureHeight">,
+  slice: Pick<SliceRequest, "topics" | "leads" | "likelyCauses" | "maxHeight" | "measureHeight">,
 ): EventLine[] {
   const unfolded = new Set(run.lines);
   const dropFolded = (lines: readonly EventLine[]) => lines.filter((line) => unfolded.has(line));

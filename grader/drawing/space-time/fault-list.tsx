@@ -1,59 +1,97 @@
 /* Names the faults of a run above a diagram that is too long to show them all at once. */
 
-import { useState } from "preact/hooks";
-import { pluralize } from "#lib/text";
+import { useMemo } from "preact/hooks";
+import { joinWords } from "#lib/text";
 import { toVisibleText } from "../visible-text.ts";
 import { type DiagramEvent, isFault } from "./diagram-events.ts";
 import { nameMessage } from "./row-text.ts";
 
-/** Faults beyond about this many characters are folded, which keeps the list to about four lines. */
-const maxLength = 270;
+/** The list is kept to about this many characters, which is four lines. */
+const maxLength = 300;
 
 interface FaultListProps {
   readonly events: readonly DiagramEvent[];
   onSelect(event: number): void;
 }
 
-/** Renders a link to each fault. Faults with the same description share one, which leads to the first. */
+/** The faults that share a link, which leads to the first. */
+interface FaultGroup {
+  readonly label: string;
+  readonly first: DiagramEvent;
+}
+
+/** Renders a link to each fault. If that would take too many lines, the faults of one kind share a link. */
 export function FaultList({ events, onSelect }: FaultListProps) {
-  const [showsAll, setShowsAll] = useState(false);
-  const groups = new Map<string, DiagramEvent[]>();
-  for (const event of events.filter(isFault)) {
-    const label = describeFault(event);
-    if (label !== undefined && !groups.get(label)?.push(event)) groups.set(label, [event]);
-  }
-  if (groups.size === 0) return null;
-  let length = 0;
-  const shown = [...groups].filter(([label], i) => {
-    length += label.length + 6;
-    return showsAll || i === 0 || length <= maxLength;
-  });
+  const groups = useMemo(() => groupFaults(events), [events]);
+  if (groups.length === 0) return null;
   return (
     <p class="fault-list">
       <b>Faults:</b>{" "}
-      {shown.map(([label, [first, ...repeats]], i) => [
+      {groups.map(({ label, first }, i) => [
         i > 0 && " · ",
         // Unlike a button, a link can break across lines.
         <a
-          href={`#event-${first?.number}`}
-          title={first?.faultText && toVisibleText(first.faultText)}
+          href={`#event-${first.number}`}
+          title={first.faultText && toVisibleText(first.faultText)}
           onClick={(event) => {
             event.preventDefault();
             event.stopPropagation();
-            if (first) onSelect(first.number);
+            onSelect(first.number);
           }}
         >
-          {toVisibleText(repeats.length > 0 ? `${label} ${repeats.length + 1} times` : label)}
+          {toVisibleText(label)}
         </a>,
       ])}
-      {shown.length < groups.size && [
-        " · ",
-        <button type="button" class="run-link" onClick={() => setShowsAll(true)}>
-          {pluralize(groups.size - shown.length, "other")}
-        </button>,
-      ]}
     </p>
   );
+}
+
+function groupFaults(events: readonly DiagramEvent[]): FaultGroup[] {
+  const faults = events.filter((event) => isFault(event) && describeFault(event) !== undefined);
+  const detailed = groupBy(faults, describeFault, (label, { length }) =>
+    length > 1 ? `${label} ${length} times` : label,
+  );
+  if (detailed.reduce((sum, { label }) => sum + label.length + 3, 0) <= maxLength) return detailed;
+  return groupBy(faults, nameKind, (kind, group) => {
+    if (group.length === 1) return describeFault(group[0]) ?? kind;
+    const places = [...new Set(group.map(({ arrow, source }) => arrow?.to ?? source.actor))].filter(Boolean);
+    const where = group[0].arrow ? "to" : "at";
+    return `${group.length} ${kind}${places.length > 0 ? ` ${where} ${joinWords(places)}` : ""}`;
+  });
+}
+
+function groupBy(
+  faults: readonly DiagramEvent[],
+  getKey: (fault: DiagramEvent) => string | undefined,
+  describe: (key: string, group: readonly [DiagramEvent, ...DiagramEvent[]]) => string,
+): FaultGroup[] {
+  const groups = new Map<string, [DiagramEvent, ...DiagramEvent[]]>();
+  for (const fault of faults) {
+    const key = getKey(fault) ?? "";
+    if (!groups.get(key)?.push(fault)) groups.set(key, [fault]);
+  }
+  return [...groups].map(([key, group]) => ({ label: describe(key, group), first: group[0] }));
+}
+
+const kindNames: { readonly [reason: string]: string } = {
+  partition: "partitions",
+  "one-way": "one-way partitions",
+  partial: "partial partitions",
+  cut: "cut links",
+  slow: "slow periods",
+  pause: "pauses",
+  stop: "outages",
+  skew: "clock offsets",
+  drift: "drifting clocks",
+  jump: "clock jumps",
+};
+
+/** Names the kind of a fault, in the plural. */
+function nameKind({ mark, arrow, source: { reason = "" } }: DiagramEvent): string {
+  if (mark === "crash") return "crashes";
+  if (!arrow) return kindNames[reason] ?? "faults that the test scripts";
+  if (mark === "duplicate") return "duplicated messages";
+  return reason === "drop" ? "lost messages" : "delayed messages";
 }
 
 /** Describes a fault in a few words. The later windows of an injected partition get none, since its first event covers them. */

@@ -46,6 +46,8 @@ type Fields = { readonly [name: string]: unknown };
 
 /** A value that is longer than this is summarized. */
 const maxValueLength = 26;
+/** With less room than this, a value is shown whole or not at all. */
+const minAbridgedLength = 11;
 /** The number of messages of a type that are compared, to find the fields that tell them apart. */
 const maxCompared = 60;
 
@@ -142,17 +144,19 @@ export class RowWriter {
     const ranked = all.toSorted((a, b) => (scores.get(b.name) ?? 0) - (scores.get(a.name) ?? 0));
     const chosen = new Map<string, ShownField>();
     let left = room;
-    for (const field of ranked) {
+    for (const [i, field] of ranked.entries()) {
       if ((scores.get(field.name) ?? 0) < -1) break;
-      const valueRoom = left - field.name.length - 3;
-      const isShortenable = isObject(fields[field.name]) || field.value.length > maxValueLength / 2;
-      // The last field needs no comma.
-      if (measureField(field) <= left + 1) chosen.set(field.name, field);
-      else if (isShortenable && valueRoom >= 9)
-        chosen.set(field.name, { name: field.name, value: summarize(fields[field.name], valueRoom) });
+      // A long value leaves room for the next short one that tells messages apart, such as a sequence number.
+      const next = ranked
+        .slice(i + 1)
+        .find(({ name }) => !isObject(fields[name]) && (scores.get(name) ?? 0) > 1);
+      const value = fields[field.name];
+      const fitted =
+        (next && fitField(field, value, left - measureField(next))) ?? fitField(field, value, left);
       // A less telling field must not take the place of one that didn't fit.
-      else break;
-      left -= measureField(chosen.get(field.name) as ShownField);
+      if (!fitted) break;
+      chosen.set(field.name, fitted);
+      left -= measureField(fitted);
     }
     return {
       fields: all.flatMap(({ name }) => chosen.get(name) ?? []),
@@ -164,7 +168,7 @@ export class RowWriter {
     // The name of a flag says enough.
     if (value === true) return "";
     const text = formatValue(value, maxValueLength + 1);
-    return text.length <= maxValueLength ? text : summarize(value, maxValueLength);
+    return text.length <= maxValueLength ? text : abridge(value, maxValueLength);
   }
 
   /** Rates a field by whether the failure names it, whether it tells messages of its type apart, and its name. */
@@ -177,7 +181,8 @@ export class RowWriter {
     // A field that always repeats an ID, as a low-water mark often does, adds nothing to it.
     const isEcho = rankName(name) <= 1 && earlier.some((other) => String(readAll(other)) === String(values));
     const isNamed = this.#subjects.has(name) || this.#mentionsSubject(fields[name]);
-    const isEmpty = /^(null|\[\]|\{\})$/.test(formatValue(fields[name], 5));
+    const value = fields[name];
+    const isEmpty = value === null || (isObject(value) && Object.keys(value).length === 0);
     return 3 * Number(isNamed) + (isEcho ? -2 : 2.5 * Number(varies)) + rankName(name) / 2 - Number(isEmpty);
   }
 
@@ -204,8 +209,8 @@ export class RowWriter {
     const central = clauses.find(({ key }) => key !== undefined && isAbout(key, this.#subjects));
     const ordered = central ? [central, ...clauses.filter((clause) => clause !== central)] : clauses;
     const versions = [
-      ordered.map(({ whole }) => whole).join(", "),
-      ordered.map(({ brief }) => brief).join(", "),
+      joinClauses(ordered.map(({ whole }) => whole)),
+      joinClauses(ordered.map(({ brief }) => brief)),
       `${ordered[0]?.brief ?? "writes nothing"}${ordered.length > 1 ? ", …" : ""}`,
     ];
     const text = versions.find(({ length }) => length + ending.length <= room) ?? (versions[2] as string);
@@ -263,9 +268,38 @@ export class RowWriter {
   }
 }
 
+/** Joins clauses without repeating a verb, as in "writes x, y". */
+function joinClauses(clauses: readonly string[]): string {
+  const getVerb = (clause = "") => clause.slice(0, clause.indexOf(" ") + 1);
+  return clauses
+    .map((clause, i) =>
+      getVerb(clause) === getVerb(clauses[i - 1]) ? clause.slice(getVerb(clause).length) : clause,
+    )
+    .join(", ");
+}
+
 const joinTexts = (items: readonly { readonly text: string }[]) => items.map(({ text }) => text).join(", ");
 
 const measureField = ({ name, value }: ShownField) => name.length + (value ? value.length + 3 : 2);
+
+/** Returns a field as it fits into `room` characters, unless too little of its value would be left. */
+function fitField(field: ShownField, value: unknown, room: number): ShownField | undefined {
+  // The last field needs no comma.
+  if (measureField(field) <= room + 1) return field;
+  const valueRoom = room - field.name.length - 2;
+  if (valueRoom < 4 || (!isObject(value) && field.value.length <= maxValueLength / 2)) return undefined;
+  const text = abridge(value, valueRoom);
+  return valueRoom >= minAbridgedLength || !text.includes("…")
+    ? { name: field.name, value: text }
+    : undefined;
+}
+
+/** Summarizes a value. An object keeps its braces, or else "100…" would look like the start of a number. */
+function abridge(value: unknown, maxLength: number): string {
+  if (!isObject(value) || Array.isArray(value)) return summarize(value, maxLength);
+  const text = summarize(value, maxLength - 2);
+  return text.startsWith("{") ? text : `{${text}}`;
+}
 
 function describeNetworkFault({ mark, source, delayMs }: DiagramEvent): string {
   if (mark === "in flight") return delayMs ? "delayed, in flight" : "in flight";

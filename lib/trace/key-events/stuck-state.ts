@@ -118,22 +118,22 @@ function listMemoryFamilies(
   return [byPeer, byKey, byNode].map((families) => [...families.values()]);
 }
 
-/** Groups the records of all nodes by the first word of their keys. One that is written again or deleted has moved on. */
+/** Groups the records of all nodes by the type of event that created them. One that is written again or deleted has moved on. */
 function listRecordFamilies(lines: readonly EventLine[]): Family[] {
   const families = new Map<string, Family>();
-  const seen = new Set<string>();
+  const owners = new Map<string, Family>();
   for (const line of lines) {
     const { actor, kind } = line.row;
     const changes = line.effects.flatMap((effect) =>
       effect.kind === "write" ? (effect.payload as DiskWrite) : [],
     );
     for (const key of changes.flatMap(listKeys)) {
-      const family = getFamily(families, /^[a-z]*/i.exec(key)?.[0] ?? "");
       const place = `${actor} ${key}`;
+      const family = owners.get(place) ?? getFamily(families, getLineShape(line));
       if (family.members.delete(place)) family.count++;
-      else if (!seen.has(place) && kind !== "restart")
+      else if (!owners.has(place) && kind !== "restart")
         family.members.set(place, { line, node: actor, position: family.count });
-      seen.add(place);
+      owners.set(place, family);
     }
   }
   return [...families.values()];

@@ -49,7 +49,7 @@ export function describeHandler({ events }: Pick<Recording, "events">, index: nu
 const openingRemarks: { readonly [Reason in DecisiveReason]?: string } = {
   threw: "The handler didn't return, so none of its effects happened.",
   violating: "The test notices the failure right after this.",
-  related: "The mistake may be here, or in another event.",
+  related: "The mistake may be elsewhere.",
 };
 
 function listRemarks(

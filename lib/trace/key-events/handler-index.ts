@@ -1,0 +1,74 @@
+/* Relates the handlers of a run to its failure. */
+import type { EventLine } from "../lines.ts";
+import type { MemoryChanges } from "../memory-changes.ts";
+import type { Trace } from "../trace.ts";
+import { containsWord, type TraceSubjects } from "../truncate.ts";
+import { findOrigin, type HandlerFacts, listHandlers } from "./handlers.ts";
+
+/** A failing run of a cluster. */
+export interface ClusterFailure {
+  readonly trace: Trace;
+  /** The events up to the failure. */
+  readonly lines: readonly EventLine[];
+  readonly memory: MemoryChanges;
+  readonly witnesses: ReadonlySet<EventLine>;
+  /** What the failure itself names. */
+  readonly subjects: readonly string[];
+  /** The subjects, and the contents of the failure's operations. */
+  readonly names: TraceSubjects;
+  /** Whether the failure is that something didn't happen. */
+  readonly isStall: boolean;
+}
+
+/** The handlers of a failing run, and the nodes and values that the failure is about. */
+export class HandlerIndex {
+  readonly handlers: readonly HandlerFacts[];
+  /** The handlers of the witnesses, or those that sent them, in order. */
+  readonly witnesses: readonly HandlerFacts[];
+  /** The servers that the failure names. */
+  readonly namedNodes: ReadonlySet<string>;
+  readonly isStall: boolean;
+  /** The number of the last event. */
+  readonly end: number;
+  readonly #values: readonly string[];
+
+  constructor({ trace, lines, memory, witnesses, subjects, names, isStall }: ClusterFailure) {
+    this.handlers = listHandlers(trace, lines, memory);
+    const byRow = new Map(this.handlers.map((handler) => [handler.line.row.number, handler]));
+    this.witnesses = lines
+      .filter((line) => witnesses.has(line))
+      .flatMap(({ row }) => byRow.get(row.number) ?? byRow.get(findOrigin(trace, row)) ?? []);
+    this.namedNodes = new Set(subjects.filter((subject) => trace.nodes.has(subject)));
+    this.isStall = isStall;
+    this.end = lines.at(-1)?.number ?? 0;
+    const actors = new Set(lines.flatMap(({ row: { actor, peer } }) => [actor, peer]));
+    const own = subjects.filter((subject) => !actors.has(subject));
+    this.#values = own.length > 0 ? own : [...names].filter((name) => !actors.has(name));
+  }
+
+  /** Lists the keys, IDs and values of the failure that occur anywhere in some data. */
+  listMentioned(data: unknown): string[] {
+    const text = this.#values.length > 0 ? (JSON.stringify(data) ?? "") : "";
+    return this.#values.filter((value) => containsWord(text, value));
+  }
+}
+
+/** Returns the last handler on each node for each of the keys that `listKeys` gives to handlers. */
+export function findLastOfEach(
+  handlers: readonly HandlerFacts[],
+  listKeys: (handler: HandlerFacts) => readonly string[],
+): Set<HandlerFacts> {
+  const last = new Map<string, HandlerFacts>();
+  for (const handler of handlers)
+    for (const key of listKeys(handler)) last.set(`${handler.node} ${key}`, handler);
+  return new Set(last.values());
+}
+
+/** Finds the handlers that canceled a timer or let it expire, after which their node never set one of its type again. */
+export function findEndedTimers(handlers: readonly HandlerFacts[]): Set<HandlerFacts> {
+  const last = new Map<string, HandlerFacts | undefined>();
+  for (const handler of handlers)
+    for (const { family, after } of handler.timers)
+      last.set(`${handler.node} ${family}`, after ? undefined : handler);
+  return new Set([...last.values()].filter((handler) => handler !== undefined));
+}

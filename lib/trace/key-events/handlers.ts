@@ -1,0 +1,116 @@
+/* Summarizes what each handler of a run did, in terms that mean the same in any design. */
+import { getLineShape } from "../fold-repeats.ts";
+import type { EventLine } from "../lines.ts";
+import type { MemoryChanges } from "../memory-changes.ts";
+import { toName } from "../memory-tree.ts";
+import type { Trace, TraceRow } from "../trace.ts";
+import { isContainer } from "../truncate.ts";
+
+/** A value in memory or on disk, or a timer, that a handler changed. */
+export interface PlaceChange {
+  /** Identifies it on its node, as ".peers[n2].matchIndex" does. */
+  readonly place: string;
+  /** The same without the keys, as in ".peers[].matchIndex". */
+  readonly family: string;
+  readonly before: unknown;
+  readonly after: unknown;
+  /** Whether `after` lists the elements that a set or an array gained. */
+  readonly isAddition?: boolean;
+}
+
+/** One event that a server handled. */
+export interface HandlerFacts {
+  readonly line: EventLine;
+  readonly node: string;
+  /** The kind of the event, and the type of its message or timer. */
+  readonly shape: string;
+  /** The handler that sent its message or set its timer, if that was a server's. */
+  readonly parent: HandlerFacts | undefined;
+  readonly sends: readonly TraceRow[];
+  readonly memory: readonly PlaceChange[];
+  readonly disk: readonly PlaceChange[];
+  /** The timers that it set, canceled or consumed. `after` is true for one that is still set afterward. */
+  readonly timers: readonly PlaceChange[];
+}
+
+/** Lists the handlers of the servers, in order. */
+export function listHandlers(
+  trace: Trace,
+  lines: readonly EventLine[],
+  memory: MemoryChanges,
+): HandlerFacts[] {
+  const sends = groupBy(
+    [...trace.rows()].filter(({ kind }) => kind === "send"),
+    ({ cause }) => cause,
+  );
+  const annotations = groupBy(trace.annotations, ({ cause }) => cause);
+  const diskChanges = listDiskChanges(trace);
+  const byRow = new Map<number, HandlerFacts>();
+  for (const line of lines) {
+    const { kind, actor, number, payload } = line.row;
+    if (!["message", "timer", "restart"].includes(kind) || !trace.nodes.has(actor)) continue;
+    const timers = (annotations.get(number) ?? []).flatMap(({ effect }) =>
+      effect ? toTimerChange(effect.timer, effect.effect === "setTimer") : [],
+    );
+    byRow.set(number, {
+      line,
+      node: actor,
+      shape: kind === "timer" ? `timer ${nameType(payload)}` : getLineShape(line),
+      parent: byRow.get(findOrigin(trace, line.row)),
+      sends: sends.get(number) ?? [],
+      memory: memory.listDifferences(line).map(({ path, before, after, isMembership }) => ({
+        place: path.join(""),
+        family: path.map((step) => (isKey(step, trace) ? "[]" : step)).join(""),
+        before,
+        after,
+        isAddition: isMembership === true && after !== undefined,
+      })),
+      disk: diskChanges.get(number) ?? [],
+      timers: kind === "timer" ? [toTimerChange(payload, false), ...timers] : timers,
+    });
+  }
+  return [...byRow.values()];
+}
+
+/** Returns the row of the handler that sent a message or set a timer, or -1. */
+export function findOrigin(trace: Trace, { kind, cause }: TraceRow): number {
+  return (kind === "message" || kind === "lost") && cause >= 0 ? trace.row(cause).cause : cause;
+}
+
+/** Returns the type of a message or a timer. */
+export function nameType(payload: unknown): string {
+  return String(isContainer(payload) ? (payload as { type?: unknown }).type : payload);
+}
+
+function isKey(step: string, { nodes }: Trace): boolean {
+  return step.startsWith("[") || nodes.has(toName(step));
+}
+
+function toTimerChange(timer: unknown, isSet: boolean): PlaceChange {
+  return {
+    place: `timer ${JSON.stringify(timer)}`,
+    family: `timer ${nameType(timer)}`,
+    before: undefined,
+    after: isSet,
+  };
+}
+
+function listDiskChanges(trace: Trace): Map<number, PlaceChange[]> {
+  const values = new Map<string, unknown>();
+  const byRow = new Map<number, PlaceChange[]>();
+  for (const { row, actor, where, field, value } of trace.states) {
+    if (where !== "disk") continue;
+    const family = value === undefined ? "deletion" : "write";
+    const change = { place: `disk ${field}`, family, before: values.get(`${actor} ${field}`), after: value };
+    if (!byRow.get(row)?.push(change)) byRow.set(row, [change]);
+    values.set(`${actor} ${field}`, value);
+  }
+  return byRow;
+}
+
+/** Groups items by a key, in order, as `Map.groupBy` does from Node 21 on. */
+export function groupBy<Item, Key>(items: readonly Item[], getKey: (item: Item) => Key): Map<Key, Item[]> {
+  const groups = new Map<Key, Item[]>();
+  for (const item of items) if (!groups.get(getKey(item))?.push(item)) groups.set(getKey(item), [item]);
+  return groups;
+}
