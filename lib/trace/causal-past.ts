@@ -12,21 +12,27 @@ function findPredecessors(trace: Trace): Int32Array {
   return predecessors;
 }
 
-/**
- * Returns the rows that happened before the last row, following messages, timers and the order of events on each node.
- * Returns undefined if the trace ends in a violation that no single event caused.
- */
-export function findCausalPast(trace: Trace): Set<number> | undefined {
-  const last = trace.length > 0 ? trace.row(trace.length - 1) : undefined;
-  if (last?.kind === "violation" && last.cause < 0) return undefined;
+/** Returns some rows and all that happened before them, following messages, timers and the order of events on each node. */
+export function findPastOf(trace: Trace, rows: readonly number[]): Set<number> {
   const predecessors = findPredecessors(trace);
   const past = new Set<number>();
-  const stack = [trace.length - 1];
+  const stack = [...rows];
   for (let number = stack.pop(); number !== undefined; number = stack.pop()) {
     if (number < 0 || past.has(number)) continue;
     past.add(number);
     stack.push(trace.row(number).cause, predecessors[number] as number);
   }
+  return past;
+}
+
+/**
+ * Returns the rows that happened before the last row, and the deliveries of what they sent.
+ * Returns undefined if the trace ends in a violation that no single event caused.
+ */
+export function findCausalPast(trace: Trace): Set<number> | undefined {
+  const last = trace.length > 0 ? trace.row(trace.length - 1) : undefined;
+  if (last?.kind === "violation" && last.cause < 0) return undefined;
+  const past = findPastOf(trace, [trace.length - 1]);
   // Also include the deliveries of messages that those events sent. A delivery on another node may be what violated the
   // invariant.
   const sent = new Set<number>();

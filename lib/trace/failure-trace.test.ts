@@ -86,10 +86,11 @@ test("follows causes back from the violation, and says what the crash lost", () 
   ]);
   expect(lines).toMatchInlineSnapshot(`
     [
-      "     … 14 of 19 events omitted",
+      "     … 13 of 19 events omitted",
       "  1    10 ms  c1 → n1  Put key = x, value = 7, note = "a long note that nobody needs to read, and which makes every line…  n1 writes row/x = { key: x, value: 7 }, last writer of this store = c1, unsynced",
       "  2    10 ms  n1       ✗ crashes before its sync, and loses row/x and last writer of this store",
       " 11   210 ms  n1       restarts",
+      " 12   300 ms  n1       timer rest",
       " 16  1000 ms  c1 → n1  Get key = x",
       " 20  1010 ms  n1 → c1  GetReply key = x, value = null  ← violation",
     ]

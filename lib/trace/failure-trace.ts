@@ -114,11 +114,14 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   const likelyCauses =
     isWhole || trace.nodes.size < 2
       ? []
-      : findLikelyCauses({ trace, lines: past, memory, witnesses, subjects: named, names, isStall });
+      : findLikelyCauses(
+          { trace, lines: past, memory, witnesses, subjects: named, names, isStall },
+          maxHeight - 1,
+        );
   const origins = new Set([...witnesses].map(({ row }) => findOrigin(trace, row)));
   const isPinned = (line: EventLine) =>
     witnesses.has(line) ||
-    likelyCauses.includes(line) ||
+    (likelyCauses.includes(line) && line.row.kind !== "restart") ||
     (trace.nodes.size > 1 && origins.has(line.row.number)) ||
     stuckLines.includes(line) ||
     (faultRows.has(line.row.number) && (line.row.kind !== "lost" || faultLines.includes(line)));
@@ -179,7 +182,13 @@ function selectLines(
   const actors = new Set([...run.trace.nodes, ...run.lines.map(({ row }) => row.actor)]);
   const values = new Set([...run.names].filter((name) => !actors.has(name)));
   const search = { ...run, values, faultLines: dropFolded(run.faultLines) };
-  return sliceTrace({ ...search, ...slice, ...findMilestones(search), leads: dropFolded(slice.leads) });
+  return sliceTrace({
+    ...search,
+    ...slice,
+    ...findMilestones(search),
+    leads: dropFolded(slice.leads),
+    likelyCauses: dropFolded(slice.likelyCauses),
+  });
 }
 
 /** The lines that were selected from a run. */

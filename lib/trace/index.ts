@@ -6,7 +6,8 @@
  * the injected faults and picks the few lines that led to the violation, by following the happened-before relation
  * (Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System", 1978) back from its witnesses. It
  * adds the events that wrote, restored or removed the state behind the wrong answer, the nodes' configuration, and
- * what each event changed in memory.
+ * what each event changed in memory. In a cluster, it also adds the handlers that are likeliest to hold the bug, which
+ * `key-events/likely-causes.ts` finds.
  *
  * {@link recordRun} and {@link buildRecording} return a run as a {@link Recording}, the plain JSON that drawings are
  * made from. For a debugger, {@link getNodeHistory} follows one node's fields through it, and {@link findOpeningEvent}

@@ -1,33 +1,39 @@
 /* Ranks a run's handlers by how much they look like the one in which a bug did its damage. */
 import { isContainer } from "../truncate.ts";
-import { findEndedTimers, findLastOfEach, type HandlerIndex } from "./handler-index.ts";
+import { findEndedTimers, findLastOfEach, findUndoneChanges, type HandlerIndex } from "./handler-index.ts";
 import { groupBy, type HandlerFacts, nameType } from "./handlers.ts";
 
 /** The strength of a clue at a handler. A condition that holds counts as 1. */
 type Clue = (handler: HandlerFacts) => boolean | number;
 
-/** The weight of each clue, for a failure of safety and for a stall. */
+/**
+ * The weight of each clue, for a failure of safety and for a stall. They are rough, and were checked against about 200 mutants
+ * of our solutions and the alternatives. A stall begins early and is noticed late, whereas other failures follow their cause.
+ */
 const weights = {
-  mentionsSubject: [2, 2],
-  changesSubject: [0.5, 0.5],
-  isLastAboutSubject: [0.5, 0.5],
-  isOnNamedNode: [1, 1],
-  isOnWitnessNode: [0.5, 0.5],
-  isOnRestartedNode: [1.25, 1.25],
-  isRestart: [1.25, 1.25],
-  writes: [1, 1],
-  leavesUnsynced: [0.75, 0.75],
-  isNovel: [1, 1],
-  isNovelOnNode: [0, 1],
-  endsTimer: [0.75, 1.5],
-  isOvertaken: [0.75, 0.75],
+  mentionsSubject: [1.75, 1.5],
+  changesSubject: [1, 0.25],
+  isLastAboutSubject: [0.25, 0.75],
+  isOnNamedNode: [0.5, 1],
+  isOnWitnessNode: [0.5, 0.25],
+  isOnRestartedNode: [1.25, 1],
+  isRestart: [2, 1],
+  isUndoneByRestart: [0.5, 0.25],
+  writes: [0.75, 0.75],
+  isFirstOfKind: [0.5, 1],
+  isFirstOfKindOnNode: [0.5, 1.5],
+  isLastOfKindOnNode: [0.25, 0.5],
+  endsTimer: [0.75, 1.25],
+  isOvertaken: [0.5, 0.25],
   leadsToWitness: [0.5, 0],
-  rarity: [0.5, 0.5],
-  earliness: [0, 3],
-  staysInCluster: [1.5, 1.5],
+  precedesWitness: [2, 0],
+  staysInCluster: [0.75, 1],
+  rarity: [1, 0.5],
+  earliness: [-1, 3.5],
 } as const;
 /** Is subtracted for each handler of the same shape that ranks higher, since protocols repeat themselves. */
 const repetitionPenalty = 0.5;
+const maxOfOneShape = 4;
 
 /** Returns up to `count` handlers, the most suspicious first. */
 export function rankHandlers(index: HandlerIndex, count: number): HandlerFacts[] {
@@ -37,16 +43,30 @@ export function rankHandlers(index: HandlerIndex, count: number): HandlerFacts[]
       (sum, [name, clue]) => sum + weights[name][index.isStall ? 1 : 0] * Number(clue(handler)),
       0,
     );
-  const scored = index.handlers.map((handler) => ({ handler, score: measure(handler) }));
+  const scored = dropHeartbeats(index).map((handler) => ({ handler, score: measure(handler) }));
   const compare = (a: (typeof scored)[number], b: (typeof scored)[number]) =>
     b.score - a.score || b.handler.line.number - a.handler.line.number;
   return [...groupBy(scored.sort(compare), ({ handler }) => handler.shape).values()]
     .flatMap((alike) =>
-      alike.map(({ handler, score }, i) => ({ handler, score: score - i * repetitionPenalty })),
+      alike
+        .slice(0, maxOfOneShape)
+        .map(({ handler, score }, i) => ({ handler, score: score - i * repetitionPenalty })),
     )
     .sort(compare)
     .slice(0, count)
     .map(({ handler }) => handler);
+}
+
+/** Leaves out the handlers that keep doing nothing at all. In a stall, the first of them may be the one that should have acted. */
+function dropHeartbeats({ handlers, isStall }: HandlerIndex): HandlerFacts[] {
+  const idle = handlers.filter(({ memory, disk, timers, sends }) =>
+    [memory, disk, timers, sends].every(({ length }) => length === 0),
+  );
+  const series = [...groupBy(idle, ({ line }) => line.who + line.what).values()];
+  const heartbeats = new Set(
+    series.flatMap((alike) => (alike.length > 2 ? alike.slice(Number(isStall)) : [])),
+  );
+  return handlers.filter((handler) => !heartbeats.has(handler));
 }
 
 function createClues(index: HandlerIndex): { readonly [name in keyof typeof weights]: Clue } {
@@ -56,21 +76,22 @@ function createClues(index: HandlerIndex): { readonly [name in keyof typeof weig
     return (handler: HandlerFacts) => members.has(handler);
   };
   const isAbout = (data: unknown) => index.listMentioned(data).length > 0;
-  const mentionsSubject = isIn(
-    handlers.filter(({ line, sends }) => isAbout([line.row, ...sends].map(({ payload }) => payload))),
+  const listPayloads = ({ line, sends }: HandlerFacts) => [line.row, ...sends].map(({ payload }) => payload);
+  const mentionCounts = new Map(
+    handlers.map((handler) => [handler, index.listMentioned(listPayloads(handler)).length]),
   );
   const changesSubject = isIn(
     handlers.filter(({ memory, disk }) =>
       isAbout([...memory, ...disk].map(({ place, before, after }) => [place, before, after])),
     ),
   );
-  const related = handlers.filter((handler) => mentionsSubject(handler) || changesSubject(handler));
+  const related = handlers.filter((handler) => mentionCounts.get(handler) || changesSubject(handler));
   const behaviors = [...groupBy(handlers, describeBehavior).values()];
   const counts = new Map(behaviors.flatMap((alike) => alike.map((handler) => [handler, alike.length])));
   const restarted = new Set(handlers.flatMap(({ line, node }) => (line.row.kind === "restart" ? node : [])));
   const servers = new Set(handlers.map(({ node }) => node));
   return {
-    mentionsSubject,
+    mentionsSubject: (handler) => Math.sqrt(Math.min(2, mentionCounts.get(handler) ?? 0)),
     changesSubject,
     isLastAboutSubject: isIn(findLastOfEach(related, ({ shape }) => [shape])),
     isOnNamedNode: ({ node }) => namedNodes.has(node),
@@ -78,12 +99,16 @@ function createClues(index: HandlerIndex): { readonly [name in keyof typeof weig
     isOnRestartedNode: ({ node }) => restarted.has(node),
     isRestart: ({ line }) => line.row.kind === "restart",
     writes: ({ disk }) => disk.length > 0,
-    leavesUnsynced: ({ line }) => line.effects.findLast(({ kind }) => kind !== "log")?.kind === "write",
-    isNovel: isIn(behaviors.map(([first]) => first)),
-    isNovelOnNode: isIn(behaviors.flatMap((alike) => [...findLastOfEach(alike.toReversed(), () => [""])])),
+    isFirstOfKind: isIn(behaviors.map(([first]) => first)),
+    isFirstOfKindOnNode: isIn(
+      behaviors.flatMap((alike) => [...findLastOfEach(alike.toReversed(), () => [""])]),
+    ),
+    isUndoneByRestart: isIn(findUndoneChanges(handlers, () => true)),
+    isLastOfKindOnNode: isIn(behaviors.flatMap((alike) => [...findLastOfEach(alike, () => [""])])),
     endsTimer: isIn(findEndedTimers(handlers)),
     isOvertaken: isIn(findOvertaken(handlers)),
     leadsToWitness: isIn(witnesses.flatMap(({ parent }) => [parent, parent?.parent, parent?.parent?.parent])),
+    precedesWitness: isIn(witnesses.map((witness) => findPreviousAlike(handlers, witness))),
     // The square root is exact in every engine, unlike a logarithm.
     rarity: (handler) => 1 / Math.sqrt(counts.get(handler) ?? 1),
     earliness: ({ line }) => 1 - line.number / end,
@@ -99,6 +124,14 @@ function describeBehavior({ shape, memory, disk, timers, sends }: HandlerFacts):
     ...sends.map(({ payload }) => nameType(payload)),
   ];
   return [shape, ...new Set(actions.sort())].join();
+}
+
+/** Finds the last handler before another that took the same type of message into the same node's memory, as for a quorum. */
+function findPreviousAlike(handlers: readonly HandlerFacts[], later: HandlerFacts): HandlerFacts | undefined {
+  return handlers.findLast(
+    ({ node, shape, memory, line }) =>
+      line.number < later.line.number && node === later.node && shape === later.shape && memory.length > 0,
+  );
 }
 
 /** Finds the messages between servers with a lower number, such as a term, than an earlier one of their type had. */

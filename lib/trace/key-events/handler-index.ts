@@ -1,9 +1,10 @@
 /* Relates the handlers of a run to its failure. */
+import { findPastOf } from "../causal-past.ts";
 import type { EventLine } from "../lines.ts";
 import type { MemoryChanges } from "../memory-changes.ts";
 import type { Trace } from "../trace.ts";
 import { containsWord, type TraceSubjects } from "../truncate.ts";
-import { findOrigin, type HandlerFacts, listHandlers } from "./handlers.ts";
+import { areOverlapping, findOrigin, type HandlerFacts, listHandlers, type PlaceChange } from "./handlers.ts";
 
 /** A failing run of a cluster. */
 export interface ClusterFailure {
@@ -33,7 +34,16 @@ export class HandlerIndex {
   readonly #values: readonly string[];
 
   constructor({ trace, lines, memory, witnesses, subjects, names, isStall }: ClusterFailure) {
-    this.handlers = listHandlers(trace, lines, memory);
+    // What a stall lacks may be due from any node, but a wrong answer can only come from what happened before it.
+    const past = isStall
+      ? undefined
+      : findPastOf(
+          trace,
+          [...witnesses].map(({ row }) => row.number),
+        );
+    this.handlers = listHandlers(trace, lines, memory).filter(
+      ({ line }) => past?.has(line.row.number) ?? true,
+    );
     const byRow = new Map(this.handlers.map((handler) => [handler.line.row.number, handler]));
     this.witnesses = lines
       .filter((line) => witnesses.has(line))
@@ -43,7 +53,7 @@ export class HandlerIndex {
     this.end = lines.at(-1)?.number ?? 0;
     const actors = new Set(lines.flatMap(({ row: { actor, peer } }) => [actor, peer]));
     const own = subjects.filter((subject) => !actors.has(subject));
-    this.#values = own.length > 0 ? own : [...names].filter((name) => !actors.has(name));
+    this.#values = own.length > 0 ? [...new Set(own)] : [...names].filter((name) => !actors.has(name));
   }
 
   /** Lists the keys, IDs and values of the failure that occur anywhere in some data. */
@@ -71,4 +81,19 @@ export function findEndedTimers(handlers: readonly HandlerFacts[]): Set<HandlerF
     for (const { family, after } of handler.timers)
       last.set(`${handler.node} ${family}`, after ? undefined : handler);
   return new Set([...last.values()].filter((handler) => handler !== undefined));
+}
+
+/** Finds the handlers whose changes to memory a restart undid. Only those differences that satisfy `isWanted` count. */
+export function findUndoneChanges(
+  handlers: readonly HandlerFacts[],
+  isWanted: (change: PlaceChange) => boolean,
+): Set<HandlerFacts> {
+  const undone = handlers.flatMap((restart, i) => {
+    if (restart.line.row.kind !== "restart") return [];
+    const earlier = handlers.slice(0, i).filter(({ node }) => node === restart.node);
+    const findWriter = (change: PlaceChange) =>
+      earlier.findLast(({ memory }) => memory.some((other) => areOverlapping(change, other)));
+    return restart.memory.filter(isWanted).flatMap((change) => findWriter(change) ?? []);
+  });
+  return new Set(undone.filter(({ line }) => line.row.kind !== "restart"));
 }

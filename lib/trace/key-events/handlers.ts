@@ -5,6 +5,7 @@ import type { MemoryChanges } from "../memory-changes.ts";
 import { toName } from "../memory-tree.ts";
 import type { Trace, TraceRow } from "../trace.ts";
 import { isContainer } from "../truncate.ts";
+import { listDiskChanges } from "./disk-changes.ts";
 
 /** A value in memory or on disk, or a timer, that a handler changed. */
 export interface PlaceChange {
@@ -65,7 +66,12 @@ export function listHandlers(
         after,
         isAddition: isMembership === true && after !== undefined,
       })),
-      disk: diskChanges.get(number) ?? [],
+      disk: (diskChanges.get(number) ?? []).map(({ field, before, after }) => ({
+        place: `disk ${field}`,
+        family: after === undefined ? "deletion" : "write",
+        before,
+        after,
+      })),
       timers: kind === "timer" ? [toTimerChange(payload, false), ...timers] : timers,
     });
   }
@@ -95,22 +101,16 @@ function toTimerChange(timer: unknown, isSet: boolean): PlaceChange {
   };
 }
 
-function listDiskChanges(trace: Trace): Map<number, PlaceChange[]> {
-  const values = new Map<string, unknown>();
-  const byRow = new Map<number, PlaceChange[]>();
-  for (const { row, actor, where, field, value } of trace.states) {
-    if (where !== "disk") continue;
-    const family = value === undefined ? "deletion" : "write";
-    const change = { place: `disk ${field}`, family, before: values.get(`${actor} ${field}`), after: value };
-    if (!byRow.get(row)?.push(change)) byRow.set(row, [change]);
-    values.set(`${actor} ${field}`, value);
-  }
-  return byRow;
-}
-
 /** Groups items by a key, in order, as `Map.groupBy` does from Node 21 on. */
 export function groupBy<Item, Key>(items: readonly Item[], getKey: (item: Item) => Key): Map<Key, Item[]> {
   const groups = new Map<Key, Item[]>();
   for (const item of items) if (!groups.get(getKey(item))?.push(item)) groups.set(getKey(item), [item]);
   return groups;
+}
+
+/** Reports whether two changes are to the same value, or one is to a part of the other's. */
+export function areOverlapping(a: PlaceChange, b: PlaceChange): boolean {
+  const contains = (outer: string, inner: string) =>
+    inner.startsWith(outer) && /^[.[]?$/.test(inner.charAt(outer.length));
+  return contains(a.place, b.place) || contains(b.place, a.place);
 }

@@ -173,3 +173,42 @@ test("a message that is in flight between nodes is shown only if it is about a s
   expect(explain("k1")).toContain("still in flight");
   expect(explain("k2")).not.toContain("still in flight");
 });
+
+test("the compaction that dropped the subject's log entry is shown, although it wasn't synced and didn't name it", () => {
+  const trace = new ClusterTrace();
+  trace.deliver("n2", "n1", { type: "Vote" }, { write: { write: "append", entry: { commit: "t-1" } } });
+  trace.deliver("n2", "n1", { type: "Tidy" }, { write: { write: "dropHead", index: 1 }, syncs: false });
+  trace.deliver("n2", "n1", { type: "Vote" }, { write: { write: "append", entry: { commit: "t-2" } } });
+  trace.addRoutine();
+  expect(trace.explain(trace.deliver("n3", "n1", { type: "Inquire", id: "t-1" }), ["t-1"])).toContain("Tidy");
+});
+
+test("a vote that outlived a new term is shown, with the handler that kept it", () => {
+  const trace = new ClusterTrace();
+  trace.deliver("n2", "n1", { type: "Vote", term: 1 }, { memory: { first: true } });
+  trace.deliver("n2", "n1", { type: "Campaign", term: 2 }, { write: set("term", "2") });
+  trace.addRoutine();
+  const last = trace.deliver("n3", "n1", { type: "Vote", term: 2 }, { memory: { second: true } });
+  expect(trace.explain(last, ["t-1"])).toMatch(/Vote term = 1.*Campaign/s);
+});
+
+test("the reply that last changed what is known about a stuck node is shown, although no field is named after that node", () => {
+  const trace = new ClusterTrace();
+  trace.deliver("n2", "n1", { type: "Reply", hint: 3 }, { memory: { match: 3 } });
+  for (let i = 0; i < 20; i++)
+    trace.deliver("n2", "n1", { type: "Reply", hint: 2 }, { memory: { heardAt: i } });
+  trace.deliver("n1", "n2", { type: "Append" });
+  expect(trace.explain("stall", ["n2"])).toContain("hint = 3");
+});
+
+test("a handler that was told of the subject and did nothing is shown if there is room, and routine handlers don't crowd it out", () => {
+  const trace = new ClusterTrace();
+  trace.addRoutine();
+  trace.deliver("n2", "n3", { type: "Store", key: "x" });
+  trace.deliver("n1", "n3", { type: "Read", key: "x" });
+  trace.addRoutine();
+  const text = trace.explain(trace.deliver("n3", "n1", { type: "Missing", key: "x" }), ["x"], {
+    maxHeight: 4,
+  });
+  expect(text).toContain("Store key = x");
+});

@@ -4,23 +4,30 @@
  * the other handlers are ranked by their clues.
  */
 import type { EventLine } from "../lines.ts";
-import { containsWord } from "../truncate.ts";
 import { rankHandlers } from "./handler-clues.ts";
-import { type ClusterFailure, findEndedTimers, findLastOfEach, HandlerIndex } from "./handler-index.ts";
-import type { HandlerFacts, PlaceChange } from "./handlers.ts";
+import {
+  type ClusterFailure,
+  findEndedTimers,
+  findLastOfEach,
+  findUndoneChanges,
+  HandlerIndex,
+} from "./handler-index.ts";
+import { areOverlapping, type HandlerFacts, type PlaceChange } from "./handlers.ts";
 
 /** The most handlers of each kind. */
-const limits = { senders: 2, removals: 2, peerChanges: 2, timers: 2, ranked: 20 };
+const limits = { senders: 2, removals: 2, revivals: 1, peerChanges: 2, timers: 2 };
 /** A stalled run ends with a long wait. What still changes after this share of its events is routine. */
 const routineShare = 0.75;
 
-/** Returns the events that are likeliest to be the cause, best first. */
-export function findLikelyCauses(failure: ClusterFailure): EventLine[] {
+/** Returns the events that are likeliest to be the cause, best first: those that the rules find, and up to `rankedCount` others. */
+export function findLikelyCauses(failure: ClusterFailure, rankedCount: number): EventLine[] {
   const index = new HandlerIndex(failure);
   const followed = index.isStall
     ? [...findLastPeerChanges(index), ...findAbandonedTimers(index), ...findRemovals(index)]
     : [...findRemovals(index), ...findOutlivedValue(index), ...findSenders(index)];
-  return [...new Set([...followed, ...rankHandlers(index, limits.ranked)])].map(({ line }) => line);
+  return [...new Set([...findRevivals(index), ...followed, ...rankHandlers(index, rankedCount)])].map(
+    ({ line }) => line,
+  );
 }
 
 const sortLatestFirst = (handlers: Iterable<HandlerFacts>) =>
@@ -49,43 +56,59 @@ function findRemovals(index: HandlerIndex): HandlerFacts[] {
     ({ node, disk }) =>
       nodes.has(node) && listHeld(disk, "before").some((value) => !listHeld(disk, "after").includes(value)),
   );
-  return sortLatestFirst(findLastOfEach(removals, () => [""])).slice(0, limits.removals);
+  const latest = sortLatestFirst(findLastOfEach(removals, () => [""])).slice(0, limits.removals);
+  // If a timer did it, the decision was made when the timer was set.
+  return [...latest, ...latest.flatMap(({ line, parent }) => (line.row.kind === "timer" && parent) || [])];
 }
 
 /**
- * The last handler may have added to a collection, such as the votes of an election. If an earlier entry has outlived a
- * change to the node's disk, such as a new term, this returns the handler that made the entry and the one that kept it.
+ * The last message often completes what others of its type began, as the last vote of an election does. If what one of those
+ * recorded has outlived a change to the node's disk, such as a new term, this returns its handler and the one that kept it.
  */
 function findOutlivedValue({ handlers, witnesses }: HandlerIndex): HandlerFacts[] {
-  const last = witnesses.at(-1);
+  const end = witnesses.at(-1);
+  const own = handlers.filter(({ node, line }) => node === end?.node && line.number <= end.line.number);
+  const last = own.findLast(({ line, memory }) => line.row.kind === "message" && memory.length > 0);
   if (!last) return [];
-  const own = handlers.filter(({ node, line }) => node === last.node && line.number < last.line.number);
-  const entries = new Map<string, HandlerFacts | undefined>();
-  for (const handler of own)
-    for (const change of handler.memory) {
-      for (const id of entries.keys())
-        if (id.startsWith(change.place) && !change.isAddition) entries.delete(id);
-      if (last.memory.some((other) => isSibling(change, other)))
-        entries.set(change.isAddition ? change.place + JSON.stringify(change.after) : change.place, handler);
-    }
-  const oldest = own.find((handler) => [...entries.values()].includes(handler));
-  const keeper = oldest && own.find(({ line, disk }) => line.number > oldest.line.number && disk.length > 0);
-  return keeper ? [keeper, oldest] : [];
+  const earlier = own.slice(0, own.indexOf(last));
+  const lastWrite = earlier.findLastIndex(({ disk }) => disk.length > 0);
+  const position = earlier.findLastIndex(
+    (handler, i) =>
+      i < lastWrite &&
+      handler.shape === last.shape &&
+      handler.disk.length === 0 &&
+      isStanding(handler, earlier.slice(i + 1)),
+  );
+  const keeper = earlier.slice(position + 1).find(({ disk }) => disk.length > 0);
+  return position >= 0 && keeper ? [keeper, earlier[position] as HandlerFacts] : [];
 }
 
-/** Reports whether two changes added to the same collection, or gave the same value to two of its entries. */
-function isSibling(a: PlaceChange, b: PlaceChange): boolean {
-  if (a.isAddition && b.isAddition) return a.place === b.place;
-  return a.family === b.family && a.place !== b.place && a.after !== undefined && a.after === b.after;
+/** Reports whether a value that a handler stored in memory is still there after the `later` ones. */
+function isStanding({ memory }: HandlerFacts, later: readonly HandlerFacts[]): boolean {
+  const isReplaced = (change: PlaceChange) =>
+    later.some((handler) =>
+      handler.memory.some((other) => !other.isAddition && areOverlapping(change, other)),
+    );
+  return memory.some((change) => change.after !== undefined && !isReplaced(change));
 }
 
-/** Finds where other nodes last changed what they know about a stuck node, such as how much of the log it has. */
+/** Finds the handler that had removed something, which a restart then brought back from the disk. */
+function findRevivals({ handlers }: HandlerIndex): HandlerFacts[] {
+  const revivals = findUndoneChanges(
+    handlers,
+    ({ before, after }) => before === undefined && after !== undefined,
+  );
+  return sortLatestFirst(revivals).slice(0, limits.revivals);
+}
+
+/** Finds the last messages from a stuck node that changed each value at their receivers, such as how much of the log it has. */
 function findLastPeerChanges({ handlers, namedNodes, end }: HandlerIndex): HandlerFacts[] {
-  const listPlaces = ({ node, memory }: HandlerFacts) =>
-    memory
-      .map(({ place }) => place)
-      .filter((place) => [...namedNodes].some((named) => named !== node && containsWord(place, named)));
-  const changes = sortLatestFirst(findLastOfEach(handlers, listPlaces));
+  const received = handlers.filter(
+    ({ line: { row }, node }) => row.peer !== node && namedNodes.has(row.peer ?? ""),
+  );
+  const changes = sortLatestFirst(
+    findLastOfEach(received, ({ memory }) => memory.map(({ family }) => family)),
+  );
   return changes.filter(({ line }) => line.number < routineShare * end).slice(0, limits.peerChanges);
 }
 

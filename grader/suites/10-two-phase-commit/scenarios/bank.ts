@@ -176,7 +176,9 @@ function exactlyOnce(clients: readonly BankClients[]): Invariant {
         return {
           text: describeWrongBalance(read, writer, expected),
           anomaly: anomalies.wrongBalance.of(read.account),
-          about: [read.account],
+          about: [read.account, placement[read.account], writer?.writeRef].filter(
+            (name) => name !== undefined,
+          ),
           operations: [...(writer ? [writer.operation.id] : []), read.operation.id],
         };
       }
