@@ -117,9 +117,15 @@ function OriginLink({ recording, handler, current, events, onSelect }: HandlerSu
   const { number = 0 } = earlier;
   if (events.some((event) => event.number === number))
     return (
-      <button type="button" class="run-link" onClick={() => onSelect(number, { effect })}>
-        {`${verb} in event ${number}`}
-      </button>
+      <span class="remark">
+        (
+        <button
+          type="button"
+          class="run-link"
+          onClick={() => onSelect(number, { effect })}
+        >{`${verb} in event ${number}`}</button>
+        )
+      </span>
     );
   return (
     <span class="remark">

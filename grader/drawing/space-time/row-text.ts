@@ -294,11 +294,12 @@ function fitField(field: ShownField, value: unknown, room: number): ShownField |
     : undefined;
 }
 
-/** Summarizes a value. An object keeps its braces, or else "100…" would look like the start of a number. */
+/** Summarizes a value. An object or an array keeps its brackets, or else "100…" would look like the start of a number. */
 function abridge(value: unknown, maxLength: number): string {
-  if (!isObject(value) || Array.isArray(value)) return summarize(value, maxLength);
+  if (!isObject(value)) return summarize(value, maxLength);
   const text = summarize(value, maxLength - 2);
-  return text.startsWith("{") ? text : `{${text}}`;
+  if (/^[[{]/.test(text)) return text;
+  return Array.isArray(value) ? `[${text}]` : `{${text}}`;
 }
 
 function describeNetworkFault({ mark, source, delayMs }: DiagramEvent): string {
