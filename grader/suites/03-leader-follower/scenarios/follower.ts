@@ -43,7 +43,14 @@ export function createFollowerCluster(
       { anomaly: anomalies.stalledReplication, check: () => checker.checkCaughtUp() },
       {
         anomaly: anomalies.missingReply,
-        check: () => clients.every((client) => client.isDone) || "a client still has requests to send.",
+        check: () =>
+          clients.every((client) => client.isDone) || {
+            text: "a client still has requests to send.",
+            operations: history.operations
+              .filter(({ outcome }) => outcome !== "ok")
+              .slice(-1)
+              .map(({ id }) => id),
+          },
       },
     ],
     history: history as never,

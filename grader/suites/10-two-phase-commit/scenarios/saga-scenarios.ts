@@ -1,7 +1,14 @@
 /* The clusters of 10.7: three services with one account each, and applications that start sagas. */
 
 import { type Cluster, faultKinds, type ScenarioContext, scenario } from "#lib/nemesis";
-import { type Application, type Context, canonical, type Invariant, type NodeId } from "#lib/sim";
+import {
+  type Application,
+  type Context,
+  canonical,
+  type Invariant,
+  type NodeId,
+  type Violation,
+} from "#lib/sim";
 import type { Exercise, SagaResult, SagaStep, ServiceMessage } from "#protocol/10-two-phase-commit";
 import { anomalies } from "../rules.ts";
 
@@ -67,19 +74,26 @@ class SagaLedger {
   }
 
   /** Compares the final balances with the sagas that completed. */
-  audit(accounts: readonly string[]): string | undefined {
+  audit(accounts: readonly string[]): Violation | undefined {
     if (this.balances.size < accounts.length) return undefined;
     const total = [...this.balances.values()].reduce((sum, balance) => sum + balance, 0);
-    if (total !== accounts.length * openingBalance)
-      return `the accounts hold ${total} in all, but they opened with ${accounts.length * openingBalance}.`;
     const completed = this.sagas.filter(({ sagaId }) => this.outcomes.get(sagaId) === "completed");
-    for (const [account, balance] of this.outcomes.size < this.sagas.length ? [] : this.balances) {
-      const steps = completed.flatMap((saga) => saga.steps).filter((step) => step.account === account);
-      const expected = steps.reduce((sum, { amount }) => sum + amount, openingBalance);
-      if (balance !== expected)
-        return `the balance of ${account}, given the sagas that completed: expected ${expected}, got ${balance}.`;
-    }
-    return undefined;
+    const computeExpected = (account: string) =>
+      completed
+        .flatMap((saga) => saga.steps)
+        .filter((step) => step.account === account)
+        .reduce((sum, { amount }) => sum + amount, openingBalance);
+    const wrong = [...this.balances].find(([account, balance]) => balance !== computeExpected(account));
+    const about = wrong ? [wrong[0]] : [];
+    if (total !== accounts.length * openingBalance)
+      return {
+        text: `the accounts hold ${total} in all, but they opened with ${accounts.length * openingBalance}.`,
+        about,
+      };
+    if (!wrong || this.outcomes.size < this.sagas.length) return undefined;
+    const [account, balance] = wrong;
+    const text = `the balance of ${account}, given the sagas that completed: expected ${computeExpected(account)}, got ${balance}.`;
+    return { text, about };
   }
 }
 

@@ -144,7 +144,9 @@ function learnedValueIsChosen(phase2Quorum: number): SafetyProperty<LeaderMessag
       const isChosen = findChosen(all, phase2Quorum).some(
         ({ value }) => canonical(value) === canonical(fact.value),
       );
-      return isChosen ? undefined : `${fact.text}, but no quorum has accepted that value in a single ballot.`;
+      if (isChosen) return undefined;
+      const text = `${fact.text}, but no quorum has accepted that value in a single ballot.`;
+      return { text, about: typeof fact.value === "string" ? [fact.value] : [] };
     },
   };
 }

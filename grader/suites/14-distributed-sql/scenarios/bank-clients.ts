@@ -77,12 +77,15 @@ export class BankClients implements Application<GatewayMessage, Wake> {
   }
 
   /** Describes a client that hasn't finished, or is undefined if they all have. */
-  get unfinished(): string | undefined {
+  get unfinished(): Violation | undefined {
     const client = this.#clients.find(({ isDone }) => !isDone);
     if (!client) return undefined;
     const { name, pending } = client;
     if (!pending) return `${name} hasn't finished its transactions.`;
-    return `${name} has been waiting since ${pending.operation.invokedMs} ms for this transaction to commit: ${pending.sql}`;
+    return {
+      text: `${name} has been waiting since ${pending.operation.invokedMs} ms for this transaction to commit: ${pending.sql}`,
+      operations: [pending.operation.id],
+    };
   }
 
   /** Tracks the gateway's crashes and restarts, so that clients send nothing while it is down. */

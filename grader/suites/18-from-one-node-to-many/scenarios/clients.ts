@@ -1,7 +1,7 @@
 import type { KvInput } from "#lib/check";
 import type { History, Operation } from "#lib/history";
 import type { Random } from "#lib/random";
-import type { Application, Context, Json, NodeId, SimEvent } from "#lib/sim";
+import type { Application, Context, Json, NodeId, SimEvent, Violation } from "#lib/sim";
 import type { GatewayMessage } from "#protocol/18-from-one-node-to-many";
 
 export type ClientInput = Extract<KvInput, { type: "get" | "put" | "delete" }>;
@@ -38,10 +38,13 @@ export class Clients implements Application<GatewayMessage, NodeId> {
   }
 
   /** Describes a client that hasn't finished, or is undefined if all have. */
-  get unfinished(): string | undefined {
+  get unfinished(): Violation | undefined {
     for (const [id, { open, isDone }] of this.#clients) {
       if (open)
-        return `${id} has had no response to its ${open.input.type} of ${open.input.key}, sent at ${open.invokedMs} ms.`;
+        return {
+          text: `${id} has had no response to its ${open.input.type} of ${open.input.key}, sent at ${open.invokedMs} ms.`,
+          operations: [open.id],
+        };
       if (!isDone) return `${id} still has requests to send.`;
     }
     return undefined;

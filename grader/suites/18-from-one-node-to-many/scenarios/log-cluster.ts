@@ -47,10 +47,13 @@ class Producer implements Application<LogMessage, string> {
   }
 
   /** Describes what is left to do, or is undefined if nothing is. */
-  get unfinished(): string | undefined {
+  get unfinished(): Violation | undefined {
     const [first] = this.#unanswered.values();
     if (first)
-      return `${first.writer} never answered the Append of "${first.record}", sent at ${first.sentMs} ms.`;
+      return {
+        text: `${first.writer} never answered the Append of "${first.record}", sent at ${first.sentMs} ms.`,
+        about: [first.writer, first.record],
+      };
     return this.#next < this.#plan.appends.length ? "an application still has records to append." : undefined;
   }
 
