@@ -87,9 +87,9 @@ const kindNames: { readonly [reason: string]: string } = {
 };
 
 /** Names the kind of a fault, in the plural. */
-function nameKind({ mark, arrow, source: { reason = "" } }: DiagramEvent): string {
+function nameKind({ mark, arrow, source: { reason } }: DiagramEvent): string {
   if (mark === "crash") return "crashes";
-  if (!arrow) return kindNames[reason] ?? "faults that the test scripts";
+  if (!arrow) return kindNames[reason ?? ""] ?? "faults that the test scripts";
   if (mark === "duplicate") return "duplicated messages";
   return reason === "drop" ? "lost messages" : "delayed messages";
 }
