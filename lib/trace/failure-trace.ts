@@ -125,7 +125,6 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     (trace.nodes.size > 1 && origins.has(line.row.number)) ||
     stuckLines.includes(line) ||
     (faultRows.has(line.row.number) && (line.row.kind !== "lost" || faultLines.includes(line)));
-
   const { lines, repeats }: FoldedLines = isWhole
     ? { lines: all, repeats: new Map() }
     : foldRepeats(past, trace.nodes, isPinned, (line) => memory.hasChanged(line));

@@ -27,7 +27,10 @@ class WrittenDisk {
       case "truncate":
         return this.#keepEntries(this.#logStart, Math.min(this.#logEnd, change.index));
       case "dropHead":
-        return this.#keepEntries(change.index, Math.max(this.#logEnd, change.index));
+        return this.#keepEntries(
+          Math.max(this.#logStart, change.index),
+          Math.max(this.#logEnd, change.index),
+        );
     }
   }
 
