@@ -117,15 +117,9 @@ function OriginLink({ recording, handler, current, events, onSelect }: HandlerSu
   const { number = 0 } = earlier;
   if (events.some((event) => event.number === number))
     return (
-      <span class="remark">
-        (
-        <button
-          type="button"
-          class="run-link"
-          onClick={() => onSelect(number, { effect })}
-        >{`${verb} in event ${number}`}</button>
-        )
-      </span>
+      <button type="button" class="run-link" onClick={() => onSelect(number, { effect })}>
+        {`(${verb} in event ${number})`}
+      </button>
     );
   return (
     <span class="remark">

@@ -111,20 +111,9 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   const faultLines = findFaultLines(trace, events, faults, witnesses);
   const past = dropAftermath(events, witnesses, faultLines);
   const isWhole = all.length <= Math.min(maxWholeEvents, 2 * maxHeight);
-  const likelyCauses =
-    isWhole || trace.nodes.size < 2
-      ? []
-      : findLikelyCauses(
-          { trace, lines: past, memory, witnesses, subjects: named, names, isStall },
-          maxHeight - 1,
-        );
-  const origins = new Set([...witnesses].map(({ row }) => findOrigin(trace, row)));
-  const isPinned = (line: EventLine) =>
-    witnesses.has(line) ||
-    (likelyCauses.includes(line) && line.row.kind !== "restart") ||
-    (trace.nodes.size > 1 && origins.has(line.row.number)) ||
-    stuckLines.includes(line) ||
-    (faultRows.has(line.row.number) && (line.row.kind !== "lost" || faultLines.includes(line)));
+  const causeSearch = { trace, lines: past, memory, witnesses, subjects: named, names, isStall };
+  const likelyCauses = isWhole || trace.nodes.size < 2 ? [] : findLikelyCauses(causeSearch, maxHeight - 1);
+  const isPinned = createPinTest(trace, { witnesses, likelyCauses, stuckLines, faultLines }, faultRows);
   const { lines, repeats }: FoldedLines = isWhole
     ? { lines: all, repeats: new Map() }
     : foldRepeats(past, trace.nodes, isPinned, (line) => memory.hasChanged(line));
@@ -157,6 +146,26 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     lines: [...formatRemarks(opening), ...layout.format(shown), ...formatRemarks([silence])],
     events: shown.map(({ number }) => number),
   };
+}
+
+/** Returns a test for the lines that must not be folded into others, because they may be selected. */
+function createPinTest(
+  trace: Trace,
+  {
+    witnesses,
+    likelyCauses,
+    stuckLines,
+    faultLines,
+  }: Pick<SliceRequest & MilestoneSearch, "witnesses" | "likelyCauses" | "stuckLines" | "faultLines">,
+  faultRows: ReadonlySet<number>,
+): (line: EventLine) => boolean {
+  const origins = new Set([...witnesses].map(({ row }) => findOrigin(trace, row)));
+  return (line) =>
+    witnesses.has(line) ||
+    (likelyCauses.includes(line) && line.row.kind !== "restart") ||
+    (trace.nodes.size > 1 && origins.has(line.row.number)) ||
+    stuckLines.includes(line) ||
+    (faultRows.has(line.row.number) && (line.row.kind !== "lost" || faultLines.includes(line)));
 }
 
 /** Nothing after the last witness can have caused it, but a message that it sent may be the violation. Faults stay too. */

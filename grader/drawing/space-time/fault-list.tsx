@@ -6,8 +6,8 @@ import { toVisibleText } from "../visible-text.ts";
 import { type DiagramEvent, isFault } from "./diagram-events.ts";
 import { nameMessage } from "./row-text.ts";
 
-/** The list is kept to about this many characters, which is four lines. */
-const maxLength = 300;
+/** The list is kept to about this many characters, which is three lines. */
+const maxLength = 200;
 
 interface FaultListProps {
   readonly events: readonly DiagramEvent[];
@@ -46,31 +46,32 @@ export function FaultList({ events, onSelect }: FaultListProps) {
   );
 }
 
+/** Gives each description a link, and then merges the links of one kind after another, the commonest first, until they fit. */
 function groupFaults(events: readonly DiagramEvent[]): FaultGroup[] {
   const faults = events.filter((event) => isFault(event) && describeFault(event) !== undefined);
-  const detailed = groupBy(faults, describeFault, (label, { length }) =>
-    length > 1 ? `${label} ${length} times` : label,
-  );
-  if (detailed.reduce((sum, { label }) => sum + label.length + 3, 0) <= maxLength) return detailed;
-  return groupBy(faults, nameKind, (kind, group) => {
-    if (group.length === 1) return describeFault(group[0]) ?? kind;
-    const places = [...new Set(group.map(({ arrow, source }) => arrow?.to ?? source.actor))].filter(Boolean);
-    const where = group[0].arrow ? "to" : "at";
-    return `${group.length} ${kind}${places.length > 0 ? ` ${where} ${joinWords(places)}` : ""}`;
-  });
+  const countKind = (kind: string) => faults.filter((fault) => nameKind(fault) === kind).length;
+  const kinds = [...new Set(faults.map(nameKind))].sort((a, b) => countKind(b) - countKind(a));
+  for (let count = 0; ; count++) {
+    const groups = mergeKinds(faults, kinds.slice(0, count));
+    if (count >= kinds.length || groups.reduce((sum, { label }) => sum + label.length + 3, 0) <= maxLength)
+      return groups;
+  }
 }
 
-function groupBy(
-  faults: readonly DiagramEvent[],
-  getKey: (fault: DiagramEvent) => string | undefined,
-  describe: (key: string, group: readonly [DiagramEvent, ...DiagramEvent[]]) => string,
-): FaultGroup[] {
-  const groups = new Map<string, [DiagramEvent, ...DiagramEvent[]]>();
+function mergeKinds(faults: readonly DiagramEvent[], kinds: readonly string[]): FaultGroup[] {
+  const groups = new Map<string | undefined, [DiagramEvent, ...DiagramEvent[]]>();
   for (const fault of faults) {
-    const key = getKey(fault) ?? "";
+    const key = kinds.includes(nameKind(fault)) ? nameKind(fault) : describeFault(fault);
     if (!groups.get(key)?.push(fault)) groups.set(key, [fault]);
   }
-  return [...groups].map(([key, group]) => ({ label: describe(key, group), first: group[0] }));
+  return [...groups].map(([key = "", group]) => {
+    const [first] = group;
+    if (group.length === 1) return { first, label: describeFault(first) ?? key };
+    if (!kinds.includes(key)) return { first, label: `${key} ${group.length} times` };
+    const places = [...new Set(group.map(({ arrow, source }) => arrow?.to ?? source.actor))].filter(Boolean);
+    const where = places.length > 0 ? ` ${first.arrow ? "to" : "at"} ${joinWords(places)}` : "";
+    return { first, label: `${group.length} ${key}${where}` };
+  });
 }
 
 const kindNames: { readonly [reason: string]: string } = {

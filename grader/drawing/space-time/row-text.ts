@@ -153,7 +153,8 @@ export class RowWriter {
       const value = fields[field.name];
       const fitted =
         (next && fitField(field, value, left - measureField(next))) ?? fitField(field, value, left);
-      // A less telling field must not take the place of one that didn't fit.
+      if (!fitted && next && isObject(value)) continue;
+      // Otherwise, a less telling field must not take the place of one that didn't fit.
       if (!fitted) break;
       chosen.set(field.name, fitted);
       left -= measureField(fitted);

@@ -7,7 +7,7 @@ import { containsWord, type TraceSubjects } from "../truncate.ts";
 import { areOverlapping, findOrigin, type HandlerFacts, listHandlers, type PlaceChange } from "./handlers.ts";
 
 /** A failing run of a cluster. */
-export interface ClusterFailure {
+export interface CauseSearch {
   readonly trace: Trace;
   /** The events up to the failure. */
   readonly lines: readonly EventLine[];
@@ -33,7 +33,7 @@ export class HandlerIndex {
   readonly end: number;
   readonly #values: readonly string[];
 
-  constructor({ trace, lines, memory, witnesses, subjects, names, isStall }: ClusterFailure) {
+  constructor({ trace, lines, memory, witnesses, subjects, names, isStall }: CauseSearch) {
     // What a stall lacks may be due from any node, but a wrong answer can only come from what happened before it.
     const past = isStall
       ? undefined

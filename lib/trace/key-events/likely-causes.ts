@@ -6,7 +6,7 @@
 import type { EventLine } from "../lines.ts";
 import { rankHandlers } from "./handler-clues.ts";
 import {
-  type ClusterFailure,
+  type CauseSearch,
   findEndedTimers,
   findLastOfEach,
   findUndoneChanges,
@@ -20,7 +20,7 @@ const limits = { senders: 2, removals: 2, revivals: 1, peerChanges: 2, timers: 2
 const routineShare = 0.75;
 
 /** Returns the events that are likeliest to be the cause, best first: those that the rules find, and up to `rankedCount` others. */
-export function findLikelyCauses(failure: ClusterFailure, rankedCount: number): EventLine[] {
+export function findLikelyCauses(failure: CauseSearch, rankedCount: number): EventLine[] {
   const index = new HandlerIndex(failure);
   const followed = index.isStall
     ? [...findLastPeerChanges(index), ...findAbandonedTimers(index), ...findRemovals(index)]

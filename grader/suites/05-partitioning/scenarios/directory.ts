@@ -134,12 +134,12 @@ class Administrator implements Application<Message, { readonly wake: string }> {
 
   missing(): true | Violation {
     if (this.#index >= this.#count) return true;
-    return this.#assignment
-      ? {
-          text: `an administrator tried to assign ${this.#assignment.shard} to ${this.#assignment.to}, but never learned that it had succeeded.`,
-          about: [this.#assignment.shard],
-        }
-      : "an administrator didn't finish its reassignments.";
+    if (!this.#assignment) return "an administrator didn't finish its reassignments.";
+    const { shard, to } = this.#assignment;
+    return {
+      text: `an administrator tried to assign ${shard} to ${to}, but never learned that it had succeeded.`,
+      about: [shard],
+    };
   }
 
   onStart(ctx: Context<Message, { readonly wake: string }>): void {

@@ -139,16 +139,18 @@ export function watchCluster(
         check() {
           const last = new Map(one.map((change) => [change.key, change]));
           const old = [...last.values()].find(({ ttlMs }) => ttlMs !== undefined);
-          return (
-            !old || {
-              text: `${formatChange(old)} was put with ttlMs = ${old.ttlMs}, and still exists.`,
-              about: [old.key],
-            }
-          );
+          return !old || describeMissedExpiry(old);
         },
       },
     ],
     completed: () => history.count("ok"),
+  };
+}
+
+function describeMissedExpiry(change: Change): Violation {
+  return {
+    text: `${formatChange(change)} was put with ttlMs = ${change.ttlMs}, and still exists.`,
+    about: [change.key],
   };
 }
 
