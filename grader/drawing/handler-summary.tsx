@@ -118,7 +118,7 @@ function OriginLink({ recording, handler, current, events, onSelect }: HandlerSu
   if (events.some((event) => event.number === number))
     return (
       <button type="button" class="run-link" onClick={() => onSelect(number, { effect })}>
-        {`${verb} in event ${number}`}
+        {`(${verb} in event ${number})`}
       </button>
     );
   return (

@@ -5,7 +5,9 @@ import { describeFaults, type FaultDescription } from "./fault-text.ts";
 import { describeFaultsInForce } from "./faults-in-force.ts";
 import { type FoldedLines, foldRepeats } from "./fold-repeats.ts";
 import { formatValue } from "./format-value.ts";
+import { findOrigin } from "./key-events/handlers.ts";
 import { findFaultLines } from "./key-events/key-faults.ts";
+import { findLikelyCauses } from "./key-events/likely-causes.ts";
 import { findStuckState } from "./key-events/stuck-state.ts";
 import { type LayoutInput, TraceLayout } from "./layout.ts";
 import { LineTopics } from "./line-topics.ts";
@@ -72,7 +74,8 @@ const minSilenceMs = 20;
  * A short run is shown whole, because any selection may omit the cause. For a longer one, it starts from the witnesses:
  * the event at which the check failed, the events and operations that the failure lists,
  * and one event for each subject. It adds the faults, the writes and deletions of the subjects' records, and the last
- * changes to the state that went wrong or got stuck. From there it follows causes back until there is no more room.
+ * changes to the state that went wrong or got stuck, and in a cluster the handlers that are likeliest to hold the bug.
+ * From there it follows causes back until there is no more room.
  *
  * @example
  * const trace = new Trace({ states: true });
@@ -107,11 +110,10 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
   const stuckLines = stuck?.lines ?? [];
   const faultLines = findFaultLines(trace, events, faults, witnesses);
   const past = dropAftermath(events, witnesses, faultLines);
-  const isPinned = (line: EventLine) =>
-    witnesses.has(line) ||
-    stuckLines.includes(line) ||
-    (faultRows.has(line.row.number) && (line.row.kind !== "lost" || faultLines.includes(line)));
   const isWhole = all.length <= Math.min(maxWholeEvents, 2 * maxHeight);
+  const causeSearch = { trace, lines: past, memory, witnesses, subjects: named, names, isStall };
+  const likelyCauses = isWhole || trace.nodes.size < 2 ? [] : findLikelyCauses(causeSearch, maxHeight - 1);
+  const isPinned = createPinTest(trace, { witnesses, likelyCauses, stuckLines, faultLines }, faultRows);
   const { lines, repeats }: FoldedLines = isWhole
     ? { lines: all, repeats: new Map() }
     : foldRepeats(past, trace.nodes, isPinned, (line) => memory.hasChanged(line));
@@ -132,7 +134,9 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     isWhole ||
     (lines.length <= maxHeight && lines.reduce((sum, line) => sum + measureHeight(line), 0) <= 2 * maxHeight);
   const search = { ...run, isStall, state, restore, subjects: named, faultLines, stuckLines };
-  const shown = isShort ? lines : selectLines(search, { topics, leads, maxHeight, measureHeight });
+  const shown = isShort
+    ? lines
+    : selectLines(search, { topics, leads, likelyCauses, maxHeight, measureHeight });
   const absent = subjects.filter((subject) => topics.listMentions(subject).length === 0);
   const opening = listOpeningRemarks({ ...run, all, shown, absent, showsTimers }, options);
   const isSilent = trace.endMs > (all.at(-1)?.row.ms ?? 0) + minSilenceMs;
@@ -142,6 +146,26 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     lines: [...formatRemarks(opening), ...layout.format(shown), ...formatRemarks([silence])],
     events: shown.map(({ number }) => number),
   };
+}
+
+/** Returns a test for the lines that must not be folded into others, because they may be selected. */
+function createPinTest(
+  trace: Trace,
+  {
+    witnesses,
+    likelyCauses,
+    stuckLines,
+    faultLines,
+  }: Pick<SliceRequest & MilestoneSearch, "witnesses" | "likelyCauses" | "stuckLines" | "faultLines">,
+  faultRows: ReadonlySet<number>,
+): (line: EventLine) => boolean {
+  const origins = new Set([...witnesses].map(({ row }) => findOrigin(trace, row)));
+  return (line) =>
+    witnesses.has(line) ||
+    (likelyCauses.includes(line) && line.row.kind !== "restart") ||
+    (trace.nodes.size > 1 && origins.has(line.row.number)) ||
+    stuckLines.includes(line) ||
+    (faultRows.has(line.row.number) && (line.row.kind !== "lost" || faultLines.includes(line)));
 }
 
 /** Nothing after the last witness can have caused it, but a message that it sent may be the violation. Faults stay too. */
@@ -159,14 +183,20 @@ function dropAftermath(
 /** Selects the key events of a long run. A line that was folded into another is never among them. */
 function selectLines(
   run: Omit<MilestoneSearch, "values">,
-  slice: Pick<SliceRequest, "topics" | "leads" | "maxHeight" | "measureHeight">,
+  slice: Pick<SliceRequest, "topics" | "leads" | "likelyCauses" | "maxHeight" | "measureHeight">,
 ): EventLine[] {
   const unfolded = new Set(run.lines);
   const dropFolded = (lines: readonly EventLine[]) => lines.filter((line) => unfolded.has(line));
   const actors = new Set([...run.trace.nodes, ...run.lines.map(({ row }) => row.actor)]);
   const values = new Set([...run.names].filter((name) => !actors.has(name)));
   const search = { ...run, values, faultLines: dropFolded(run.faultLines) };
-  return sliceTrace({ ...search, ...slice, ...findMilestones(search), leads: dropFolded(slice.leads) });
+  return sliceTrace({
+    ...search,
+    ...slice,
+    ...findMilestones(search),
+    leads: dropFolded(slice.leads),
+    likelyCauses: dropFolded(slice.likelyCauses),
+  });
 }
 
 /** The lines that were selected from a run. */

@@ -43,7 +43,14 @@ export function createFollowerCluster(
       { anomaly: anomalies.stalledReplication, check: () => checker.checkCaughtUp() },
       {
         anomaly: anomalies.missingReply,
-        check: () => clients.every((client) => client.isDone) || "a client still has requests to send.",
+        check: () =>
+          clients.every((client) => client.isDone) || {
+            text: "a client still has requests to send.",
+            operations: history.operations
+              .filter(({ outcome }) => outcome !== "ok")
+              .slice(-1)
+              .map(({ id }) => id),
+          },
       },
     ],
     history: history as never,
@@ -92,10 +99,13 @@ class FollowerChecker implements Invariant {
     this.#history = history;
   }
 
-  checkCaughtUp(): true | string {
+  checkCaughtUp(): true | Violation {
     const lagging = [...this.#acked].find(([, { highest }]) => highest < this.#end);
     if (lagging === undefined) return true;
-    return `${lagging[0]} has acknowledged LSN ${lagging[1].highest}, but the leader is at LSN ${this.#end}.`;
+    return {
+      text: `${lagging[0]} has acknowledged LSN ${lagging[1].highest}, but the leader is at LSN ${this.#end}.`,
+      about: [lagging[0]],
+    };
   }
 
   onEvent(event: SimEvent, sim: Simulation): Violation | undefined {
