@@ -146,6 +146,12 @@ test.each([
   expect(faults).toEqual([text]);
 });
 
+test("a message that is overtaken by its duplicate has its delay on the later arrival", () => {
+  const { lines } = explainRun([fault("delay", "c1>n1", 1, 40), fault("dup", "c1>n1", 1, 5)]);
+  expect(lines.join("\n")).toContain("delayed by 5 ms");
+  expect(lines.join("\n")).not.toContain("✗ delayed by 40 ms");
+});
+
 test("describes all losses on a link in one sentence", () => {
   const { faults } = explainRun([
     fault("drop", "c1>n1", 2),

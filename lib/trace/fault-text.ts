@@ -13,8 +13,8 @@ export interface FaultDescription {
   readonly row: number;
   /** The trace rows that show the fault's consequences. */
   readonly rows: readonly number[];
-  /** The time by which the message of those rows was delayed, in ms. */
-  readonly delayMs?: number;
+  /** The time by which a message was delayed, in ms. If it was duplicated, each arrival has its own, in the order of `rows`. */
+  readonly delaysMs?: readonly number[];
 }
 
 const messageKinds: ReadonlySet<string> = new Set(["drop", "delay", "late", "dup"]);
@@ -126,7 +126,7 @@ function describeMessageFault(
     text: `the ${formatOrdinal(count + 1)} message from ${from} to ${to}${what} ${clauses.join(" and ")}`,
     row: sent?.number ?? index.length,
     rows: ends.map(({ number }) => number),
-    delayMs: lateMs,
+    delaysMs: has("dup") ? [lateMs, getValue("dup")].sort((a, b) => a - b) : [lateMs],
   };
 }
 

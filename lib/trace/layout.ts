@@ -174,7 +174,15 @@ export class TraceLayout {
 
   #formatCrash({ kind, interrupted, lostWrites = [] }: TraceRow): string | undefined {
     if (kind !== "crash") return undefined;
-    const keys = new Set(lostWrites.map((row) => nameWrite(this.#input.trace.row(row).payload as DiskWrite)));
+    // Two atomic writes may have a record in common, which is named only once.
+    const keys = new Set(
+      lostWrites.flatMap((row) => {
+        const change = this.#input.trace.row(row).payload as DiskWrite;
+        return change.write === "set" && lostWrites.length > 1
+          ? Object.keys(change.records)
+          : nameWrite(change);
+      }),
+    );
     const names = keys.size <= 2 ? [...keys].join(" and ") : "";
     const lost = names !== "" && names.length <= 60 ? names : pluralize(lostWrites.length, "unsynced write");
     const next = interrupted?.skipped.find(
@@ -189,7 +197,7 @@ export class TraceLayout {
   #formatNote(line: EventLine, width: number): string {
     const { row, effects, deliveryNote } = line;
     if (row.kind === "crash") return "";
-    const delayMs = this.#input.faults.find(({ rows }) => rows[0] === row.number)?.delayMs;
+    const delayMs = this.#input.faults.find(({ rows }) => rows[0] === row.number)?.delaysMs?.[0];
     const isLost = effects.some(({ number }) => this.#lostWrites.has(number));
     const isUnsynced = isLost && effects.at(-1)?.kind === "write";
     const { state, names } = this.#input;

@@ -94,6 +94,7 @@ function listEvents(recording: Recording): DiagramEvent[] {
     if (!line) return [];
     const source = recording.events[index] as RecordedEvent;
     const send = findSend(recording, source);
+    const fault = faults.get(number);
     return {
       number,
       index,
@@ -102,8 +103,8 @@ function listEvents(recording: Recording): DiagramEvent[] {
       arrow: send && createArrow(recording, send === source ? index : (source.cause as number)),
       effects: effects.get(index) ?? [],
       violation: isViolating(send) ? "message" : isViolating(source) ? "handler" : undefined,
-      delayMs: faults.get(number)?.delayMs,
-      faultText: faults.get(number)?.text,
+      delayMs: fault?.delaysMs?.[fault.events.indexOf(number)] || undefined,
+      faultText: fault?.text,
       text: [line.who, line.what, line.note].filter(Boolean).join(" "),
     };
   });

@@ -42,7 +42,7 @@ export function findFaultLines(
 }
 
 function listLinesOf(
-  { row, rows, delayMs }: FaultDescription,
+  { row, rows, delaysMs }: FaultDescription,
   byRow: ReadonlyMap<number, EventLine>,
 ): EventLine[] {
   const lines = rows.flatMap((number) => byRow.get(number) ?? []);
@@ -55,7 +55,7 @@ function listLinesOf(
     return lines.filter(isFirstOfType).slice(0, limits.lossesPerLink);
   }
   // The first delivery of a duplicated message is an ordinary one.
-  return delayMs ? lines : lines.slice(-1);
+  return delaysMs?.[0] ? lines : lines.slice(-1);
 }
 
 /** Takes turns among the witnesses, and gives each the latest earlier fault. Those on a witness's own nodes come first. */

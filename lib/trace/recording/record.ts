@@ -170,9 +170,9 @@ function listFaults(
 ): RecordedFault[] {
   if (faults.length === 0) return [];
   const numbers = new Map(listLineRows(trace).map((row, i) => [row, i + 1]));
-  return describeFaults(trace, faults, subjects).map(({ text, row, rows, delayMs }) => {
+  return describeFaults(trace, faults, subjects).map(({ text, row, rows, delaysMs }) => {
     // A message has an event of its own only if it never arrived, and otherwise one for each arrival.
     const events = (numbers.has(row) ? [row] : rows).flatMap((each) => numbers.get(each) ?? []);
-    return { text, events, ...(delayMs && { delayMs }) };
+    return { text, events, ...(delaysMs?.some((ms) => ms > 0) && { delaysMs }) };
   });
 }

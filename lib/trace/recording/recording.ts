@@ -50,8 +50,8 @@ export interface RecordedFault {
   readonly text: string;
   /** The numbers of the events that show it: a crash, a fault's own event, or the deliveries and losses of messages. */
   readonly events: readonly number[];
-  /** The time by which it delayed the message of those events, in ms. */
-  readonly delayMs?: number;
+  /** The time by which it delayed the message of each of those events, in ms. */
+  readonly delaysMs?: readonly number[];
 }
 
 /** One participant in a recorded run. */

@@ -84,8 +84,9 @@ function checkDiagram(recording: Recording): void {
     expect(Math.abs(x2 - (xs.get(actor) as number)), label).toBeLessThan(kind === "lost" ? 17 : 5);
     expect(Math.abs(y2 - getY(number)), label).toBeLessThan(5);
   }
-  for (const { text, events: numbers, delayMs } of failure?.faults ?? [])
-    for (const number of delayMs ? numbers : []) expect(arrows.get(number)?.isRed, text).toBe(true);
+  for (const { text, events: numbers, delaysMs } of failure?.faults ?? [])
+    for (const number of numbers.filter((_, i) => delaysMs?.[i]))
+      expect(arrows.get(number)?.isRed, text).toBe(true);
 }
 
 test("a long run with every kind of fault is drawn as it was recorded", async () => {
