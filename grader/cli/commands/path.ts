@@ -1,5 +1,19 @@
-import { getSuiteMode, listChapters, readAssignment, readPathDefinition } from "#engine/course/chapters.ts";
-import { formatPartRange, listChapterDeadlines, pathChoices } from "#engine/course/learning-path.ts";
+import { findTarget } from "#engine/compiler/targets.ts";
+import {
+  findPart,
+  getSuiteMode,
+  listChapters,
+  loadRubric,
+  readAssignment,
+  readPathDefinition,
+} from "#engine/course/chapters.ts";
+import {
+  formatPartRange,
+  getChapterNumber,
+  listChapterDeadlines,
+  namedPaths,
+  type PathChoice,
+} from "#engine/course/learning-path.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import { type LearnerProgress, loadLearnerProgress } from "#engine/progress/learner-progress.ts";
 import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
@@ -8,17 +22,17 @@ import { formatPathProgress } from "#engine/report/path-text.ts";
 import { joinWords, pluralize } from "#lib/text";
 import { dim } from "#support/style.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { wrap, wrapHanging } from "#support/wrap.ts";
+import { wrapHanging } from "#support/wrap.ts";
 import { parseArguments } from "../args.ts";
 
-/** Shows the learner's progress, after switching to the path that they name, if any. */
+/** Shows the learner's progress, after switching to the path, or the chapters and parts, that they name, if any. */
 export async function command(args: string[]): Promise<number> {
-  const [name] = parseArguments("path", args, {}, 1).positionals;
+  const names = parseArguments("path", args, {}, Infinity).positionals;
   if (listChapters(chaptersRoot).every((slug) => getSuiteMode(chaptersRoot, slug) === "none"))
     throw new UsageError(
       "This handout has no suites, so it keeps no progress. Its README lists your chapters.",
     );
-  if (name !== undefined) await choosePath(chaptersRoot, name);
+  if (names.length > 0) await choosePath(chaptersRoot, names);
   const progress = await loadLearnerProgress(chaptersRoot);
   const lines = [
     ...formatChapters(progress),
@@ -26,23 +40,35 @@ export async function command(args: string[]): Promise<number> {
     "",
     ...formatPathProgress(progress),
     formatPathSequel(progress),
-    ...(readPathDefinition(chaptersRoot)?.kind === "main"
-      ? ["", ...wrap(describeOtherPath(progress), 0)]
-      : []),
+    ...(readPathDefinition(chaptersRoot)?.kind === "main" ? ["", ...formatOtherPaths(progress)] : []),
   ];
   console.log(lines.join("\n"));
   return 0;
 }
 
-async function choosePath(root: string, name: string): Promise<void> {
-  const choice = pathChoices.find((known) => known === name);
-  if (!choice)
-    throw new UsageError(`There is no path "${name}". Choose npm run path main or npm run path whole.`);
+async function choosePath(root: string, names: readonly string[]): Promise<void> {
   if (readAssignment(root))
     throw new UsageError(
       "In this handout, the path is your assignment. You can still grade any other part by its number.",
     );
-  await updateProgress(root, { type: "path-chosen", choice });
+  await updateProgress(root, { type: "path-chosen", choice: await parseChoice(root, names) });
+}
+
+async function parseChoice(root: string, names: readonly string[]): Promise<PathChoice> {
+  const named = namedPaths.find((known) => names.includes(known));
+  if (named && names.length === 1) return named;
+  const ids = new Set<string>();
+  for (const name of names.flatMap((each) => each.split(","))) {
+    if (!/^\d/.test(name))
+      throw new UsageError(
+        `There is no path "${names.join(" ")}". Choose one of ${joinWords(namedPaths)}, ` +
+          "or give the numbers of chapters or parts, as in: npm run path 10 12.1",
+      );
+    const { slug, parts = [] } = findTarget(root, name);
+    for (const part of parts) ids.add(findPart(await loadRubric(root, slug), part).part);
+    if (parts.length === 0) ids.add(getChapterNumber(slug));
+  }
+  return [...ids].sort((a, b) => a.localeCompare(b, "en", { numeric: true })).join(" ");
 }
 
 const marks = { passed: "✓", changed: "?", started: "◐", untouched: "·" } as const;
@@ -53,7 +79,7 @@ function formatChapters({ path, getPartState }: LearnerProgress): string[] {
   const assignment = readAssignment(chaptersRoot);
   return path.chapters.flatMap((chapter) => {
     const items = path.list({ chapter }).map(({ part }) => marks[getPartState(part)] + part);
-    const readings = path.findCore(chapter)?.sections.filter((section) => "heading" in section) ?? [];
+    const readings = path.listHeadings(chapter);
     if (readings.length > 0)
       items.push(`${items.length > 0 ? "and " : ""}${pluralize(readings.length, "reading")}`);
     const deadlines = listChapterDeadlines(assignment, chapter);
@@ -74,8 +100,17 @@ function formatSkips(root: string): string[] {
   return items.length > 0 ? ["", ...wrapHanging("Skipped: ", items.join(", ")).map(dim)] : [];
 }
 
-function describeOtherPath({ path }: LearnerProgress): string {
-  return path.kind === "main"
-    ? "The other parts are optional. To follow them too: npm run path whole"
-    : "To follow only the chapters' cores: npm run path main";
+const descriptions = {
+  short: "a partitioner, a quorum store, vector clocks, 2PC and Raft",
+  main: "the core of every chapter",
+  whole: "the cores, and the optional parts too",
+  "10 12": "only the chapters or parts that you name",
+} as const;
+
+function formatOtherPaths({ path }: LearnerProgress): string[] {
+  const others = Object.entries(descriptions).filter(([name]) => name !== path.kind);
+  return [
+    "You can change paths without losing any work:",
+    ...others.flatMap(([name, text]) => wrapHanging(`  npm run path ${name.padEnd(7)}`, text)),
+  ];
 }

@@ -4,7 +4,7 @@ import { listChapters, readPathDefinition } from "#engine/course/chapters.ts";
 import { isQuizzedPart } from "#engine/course/learning-path.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import type { QuizQuestion } from "#engine/course/question.ts";
-import { listCheckedScores } from "#engine/progress/learner-progress.ts";
+import { listCheckedScores, loadLearnerProgress } from "#engine/progress/learner-progress.ts";
 import { getPartState } from "#engine/progress/part-state.ts";
 import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { pluralize } from "#lib/text";
@@ -34,10 +34,17 @@ export async function command(args: string[]): Promise<number> {
   const seed = parseInteger("seed", values.seed, 0, 0);
   const [argument] = positionals;
   const target = argument === undefined ? undefined : findTarget(chaptersRoot, argument);
-  const slugs = target ? [target.slug] : listChapters(chaptersRoot);
+  const slugs = target ? [target.slug] : await listChaptersFromPath();
   if (values.answers) return await printWithAnswers(slugs[0] as string, target?.parts, count, seed);
   if (values.seed !== undefined) throw new UsageError("--seed only works together with --answers.");
   return await new QuizSession(slugs, target?.parts, count).run();
+}
+
+/** Lists all chapters, starting with the first on the learner's path, which is where a first quiz begins. */
+async function listChaptersFromPath(): Promise<string[]> {
+  const [first = ""] = (await loadLearnerProgress(chaptersRoot)).path.chapters;
+  const slugs = listChapters(chaptersRoot);
+  return [...new Set([...slugs.filter((slug) => slug.startsWith(first)), ...slugs])];
 }
 
 /** Returns a function that tells whether the learner has named a part, has it on their path, or has started it. */

@@ -6,7 +6,7 @@ import { bundleRubric, bundleSuites } from "../build/bundle-cache.mjs";
 import { listCoreSections } from "./core.ts";
 import { failureHintsFile, parseFailureHints } from "./hints.ts";
 import { listLayerSlugs, toExercisePath, toLayerFiles } from "./layers.ts";
-import type { ChapterCore, PathDefinition, PathPart } from "./learning-path.ts";
+import { type ChapterCore, listCorePartIds, type PathDefinition, type PathPart } from "./learning-path.ts";
 import { chapterPath, exercisePath, folders, getSubstituteFolder, projectRoot, suitePath } from "./paths.ts";
 import {
   listStepHeadings,
@@ -110,9 +110,7 @@ export function readPathDefinition(root: string): PathDefinition | undefined {
   const cores = readCores(root);
   const assignment = readAssignment(root);
   if (assignment) return { ...assignment, cores };
-  const chapters = cores
-    .map(({ sections }) => sections.flatMap((section) => ("part" in section ? section.part : [])))
-    .filter((parts) => parts.length > 0);
+  const chapters = cores.map(listCorePartIds).filter((parts) => parts.length > 0);
   return cores.length > 0 ? { kind: "main", chapters, cores } : undefined;
 }
 

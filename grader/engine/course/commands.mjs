@@ -41,8 +41,9 @@ export const commands = {
   path: {
     audience: "learner",
     bundled: true,
-    args: "[main | whole]",
-    summary: "Shows your progress, or switches between the main path and the whole course.",
+    args: "[short | main | whole | CHAPTER...]",
+    summary:
+      "Shows your progress, or chooses the short course, the main path, the whole course, or some chapters or parts.",
   },
   compare: {
     audience: "learner",

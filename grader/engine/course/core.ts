@@ -45,6 +45,11 @@ export function listCoreSections(chapterText: string, rubric?: Pick<Rubric, "par
   });
 }
 
+/** Returns the hours that the sections of a whole path take, rounded to five. */
+export function estimatePathHours(sections: readonly Pick<CoreSection, "minutes">[]): number {
+  return 5 * Math.round(sections.reduce((sum, { minutes }) => sum + minutes, 0) / 300);
+}
+
 /** Formats the time that some sections take, rounded up to five minutes. Beyond 90 minutes, it is rounded to half an hour. */
 export function formatCoreTime(sections: readonly Pick<CoreSection, "minutes">[]): string {
   const minutes = sections.reduce((sum, section) => sum + section.minutes, 0);

@@ -4,6 +4,7 @@
  */
 import { pluralize } from "#lib/text";
 import { recapHeading } from "./core.ts";
+import { shortCourseEnding, shortCourseOmissions, shortCourseParts } from "./short-course.ts";
 
 /** The main path, which comes from the text, or a class's assignment, which its handout has in grader/suites/path.json. */
 export interface PathDefinition {
@@ -12,6 +13,8 @@ export interface PathDefinition {
   readonly chapters: readonly (readonly string[])[];
   /** The numbers of the chapters whose core readings are assigned. A chapter with a part on the path has its readings anyway. */
   readonly readings?: readonly string[] | undefined;
+  /** Whether an assignment is taught as the short course, with that course's readings, wording and ending. */
+  readonly shortCourse?: boolean | undefined;
   /** The core of each chapter that has one, in numerical order. It comes from the text, and never from the file. */
   readonly cores?: readonly ChapterCore[];
   /** The class's deadlines, in order. Extensions are confidential, so they are left out. */
@@ -60,9 +63,19 @@ export function listChapterDeadlines(
     .filter(({ parts }) => parts.length > 0);
 }
 
-/** The paths that a learner can choose. An assignment leaves no choice. */
-export const pathChoices = ["main", "whole"] as const;
-export type PathChoice = (typeof pathChoices)[number];
+/** The paths that have a name. */
+export const namedPaths = ["short", "main", "whole"] as const;
+
+/**
+ * A learner's choice: one of `namedPaths`, or the numbers of some chapters and parts in order, as in "10 12.1". An
+ * assignment leaves no choice.
+ */
+export type PathChoice = string;
+
+/** Matches every valid `PathChoice`. */
+export const pathChoicePattern = new RegExp(
+  `^(${namedPaths.join("|")}|\\d\\d(\\.\\d+)?( \\d\\d(\\.\\d+)?)*)$`,
+);
 
 /** The facts about a part that decide whether it is on a path. */
 export interface PathPart {
@@ -79,16 +92,46 @@ export const isCounted = (state: PartState) => state === "passed" || state === "
 /** Returns the number of the chapter that a part's ID or a slug names, such as "05". */
 export const getChapterNumber = (part: string) => part.slice(0, 2);
 
+const names = {
+  short: "the short course",
+  main: "the main path",
+  whole: "the whole course",
+  custom: "your path",
+  assignment: "your assignment",
+} as const;
+
+type PathKind = keyof typeof names;
+
+/** Returns the IDs of the parts in a core. */
+export const listCorePartIds = (core: ChapterCore | undefined) =>
+  core?.sections.flatMap((section) => ("part" in section ? section.part : [])) ?? [];
+
+/**
+ * Returns the kind of path that a learner follows, and the IDs of its parts, which the whole course doesn't list. A chosen
+ * chapter that has no core is listed by its number.
+ */
+function resolvePath(
+  definition: PathDefinition | undefined,
+  choice: PathChoice = "main",
+): { kind: PathKind; ids: readonly string[] } {
+  if (!definition || (definition.kind === "main" && choice === "whole")) return { kind: "whole", ids: [] };
+  if (definition.kind === "assignment" || choice === "main")
+    return { kind: definition.kind, ids: definition.chapters.flat() };
+  if (choice === "short") return { kind: "short", ids: shortCourseParts.flat() };
+  const listIds = (id: string) => definition.chapters.find(([first]) => first?.startsWith(`${id}.`)) ?? id;
+  return { kind: "custom", ids: [...new Set(choice.split(" ").flatMap(listIds))] };
+}
+
 /** Returns whether a path leaves out a part of a chapter that has a core. The whole course leaves out none. */
 export function isOptionalPart(
   part: string,
   definition: PathDefinition | undefined,
-  choice: PathChoice = "main",
+  choice?: PathChoice,
 ): boolean {
-  if (!definition || (definition.kind === "main" && choice === "whole")) return false;
+  const { kind, ids } = resolvePath(definition, choice);
   const hasCore =
-    definition.cores?.some(({ chapter }) => chapter.startsWith(getChapterNumber(part))) ?? false;
-  return hasCore && !definition.chapters.flat().includes(part);
+    definition?.cores?.some(({ chapter }) => chapter.startsWith(getChapterNumber(part))) ?? false;
+  return kind !== "whole" && hasCore && !ids.includes(part);
 }
 
 /** Returns whether a quiz asks about a part before it is started. A chapter with no part on the path is quizzed on its core. */
@@ -97,22 +140,23 @@ export function isQuizzedPart(
   definition: PathDefinition | undefined,
   choice?: PathChoice,
 ): boolean {
-  if (!definition || !isOptionalPart(part, definition, choice)) return true;
-  if (definition.chapters.flat().some((other) => getChapterNumber(other) === getChapterNumber(part)))
-    return false;
-  const sections = definition.cores?.flatMap((core) => core.sections) ?? [];
-  return sections.some((section) => "part" in section && section.part === part);
+  if (!isOptionalPart(part, definition, choice)) return true;
+  const { ids } = resolvePath(definition, choice);
+  if (ids.some((other) => getChapterNumber(other) === getChapterNumber(part))) return false;
+  return definition?.cores?.flatMap(listCorePartIds).includes(part) ?? false;
 }
-
-const names = { main: "the main path", whole: "the whole course", assignment: "your assignment" } as const;
 
 /** One learner's path through a course. Whatever isn't on it is optional. */
 export class LearningPath<Part extends PathPart> {
-  readonly kind: keyof typeof names;
+  readonly kind: PathKind;
+  /** Whether this is the short course, as the learner's own choice or as a class's assignment. */
+  readonly isShortCourse: boolean;
   /** The parts on the path, in order. */
   readonly parts: readonly Part[];
   /** The numbers of the path's chapters in order, including those that it only reads. */
   readonly chapters: readonly string[];
+  /** The name of the page that follows the path's last chapter. An assignment may have none. */
+  readonly ending: string | undefined;
   readonly #cores: readonly ChapterCore[];
   readonly #course: readonly Part[];
   readonly #getPartState: (part: Part) => PartState;
@@ -124,21 +168,24 @@ export class LearningPath<Part extends PathPart> {
   constructor(
     course: readonly Part[],
     definition: PathDefinition | undefined,
-    choice: PathChoice = "main",
+    choice?: PathChoice,
     getPartState: (part: Part) => PartState = () => "untouched",
   ) {
-    const listed = (definition?.chapters.flat() ?? []).flatMap((id) =>
-      course.filter(({ part }) => part === id),
+    const { kind, ids } = resolvePath(definition, choice);
+    const listed = ids.flatMap((id) =>
+      course.filter(({ part, isStretch }) => part === id || (getChapterNumber(part) === id && !isStretch)),
     );
     this.#cores = definition?.cores ?? [];
     const read = this.#cores
       .map(({ chapter }) => getChapterNumber(chapter))
-      .filter((chapter) => definition?.kind === "main" || definition?.readings?.includes(chapter));
-    const isEmpty = listed.length + read.length === 0;
-    const isWhole = !definition || isEmpty || (definition.kind === "main" && choice === "whole");
-    this.kind = isWhole ? "whole" : definition.kind;
-    this.parts = isWhole ? course.filter(({ isStretch }) => !isStretch) : listed;
+      .filter((chapter) => kind === "main" || kind === "whole" || definition?.readings?.includes(chapter));
+    this.kind = listed.length + read.length === 0 ? "whole" : kind;
+    this.isShortCourse = this.kind === "short" || definition?.shortCourse === true;
+    this.parts = this.kind === "whole" ? course.filter(({ isStretch }) => !isStretch) : listed;
     this.chapters = orderChapters(this.parts, read);
+    // A class may be given its chapters a few at a time.
+    const endsShortCourse = this.isShortCourse && this.includes(shortCourseParts.flat().at(-1) ?? "");
+    this.ending = endsShortCourse ? shortCourseEnding : this.kind === "assignment" ? undefined : "summary";
     this.#course = course;
     this.#getPartState = getPartState;
   }
@@ -146,6 +193,25 @@ export class LearningPath<Part extends PathPart> {
   /** What messages call the path, such as "the main path". */
   get name(): string {
     return names[this.kind];
+  }
+
+  /** Returns whether the path leaves out a reading in the core of one of its chapters, given that chapter's number. */
+  skipsReading(chapter: string, heading: string): boolean {
+    if (this.isShortCourse) return shortCourseOmissions[chapter]?.includes(heading) ?? false;
+    if (this.kind !== "custom") return false;
+    // Someone who has picked single parts reads only as far as the first part that they left out.
+    const sections = this.findCore(chapter)?.sections ?? [];
+    const gap = sections.findIndex((section) => "part" in section && !this.includes(section.part));
+    return (
+      gap >= 0 && sections.slice(gap).some((section) => "heading" in section && section.heading === heading)
+    );
+  }
+
+  /** Lists the headings of the path's readings in the chapter with this number, without its recap. */
+  listHeadings(chapter: string): string[] {
+    return (this.findCore(chapter)?.sections ?? [])
+      .flatMap((section) => ("heading" in section ? section.heading : []))
+      .filter((heading) => !this.skipsReading(chapter, heading));
   }
 
   /** Returns the core of the chapter with this number, if it has one. */
@@ -229,9 +295,10 @@ export class LearningPath<Part extends PathPart> {
     const core = this.findCore(number);
     if (!core) return parts;
     const { chapter, sections } = core;
-    const inCore = sections.flatMap((section): PathStop[] =>
-      "part" in section ? parts.filter(({ part }) => part === section.part) : [{ chapter, ...section }],
-    );
+    const inCore = sections.flatMap((section): PathStop[] => {
+      if ("part" in section) return parts.filter(({ part }) => part === section.part);
+      return this.skipsReading(number, section.heading) ? [] : [{ chapter, ...section }];
+    });
     return [
       { chapter },
       ...inCore,
@@ -258,6 +325,9 @@ export class LearningPath<Part extends PathPart> {
     return [current, ...later, ...earlier];
   }
 }
+
+/** A path, for code that doesn't care what else is known about its parts. */
+export type AnyLearningPath = Pick<LearningPath<PathPart>, keyof LearningPath<PathPart>>;
 
 /** Returns the numbers of the parts' chapters. One that is only read goes before the first that has a higher number. */
 function orderChapters(parts: readonly PathPart[], read: readonly string[]): string[] {

@@ -15,7 +15,7 @@ import {
 import { getChapterImports, listLayerSlugs, toLayerFiles } from "../course/layers.ts";
 import { getChapterNumber, isOptionalPart, LearningPath, type PartState } from "../course/learning-path.ts";
 import { exercisePath, statePath } from "../course/paths.ts";
-import { type CheckedScore, getPartState } from "./part-state.ts";
+import { type CheckedScore, findPlaceOnPath, getPartState } from "./part-state.ts";
 import { readProgress } from "./progress-file.ts";
 
 /** Returns a function that tells whether the learner's path leaves out a part. See `isOptionalPart`. */
@@ -86,17 +86,19 @@ export interface LearnerProgress {
   readonly path: LearningPath<PartOutline>;
   /** The part to continue with, unless the path is finished. */
   readonly next: PartOutline | undefined;
-  /** The ID of the part that they last worked on. */
+  /** The ID of the part that they last worked on, unless they have since chosen a path without it. */
   readonly latest: string | undefined;
   getPartState(part: string): PartState;
 }
 
 /** Loads the learner's progress along the path that they have chosen. */
 export async function loadLearnerProgress(root: string): Promise<LearnerProgress> {
-  const { choice, latest } = readProgress(root).general;
+  const progress = readProgress(root);
+  const { choice } = progress.general;
   const scores = listCheckedScores(root);
   const findPartState = (id: string) => getPartState(scores.find(({ part }) => part === id));
   const course = await loadPartOutlines(root);
   const path = new LearningPath(course, readPathDefinition(root), choice, ({ part }) => findPartState(part));
+  const latest = findPlaceOnPath(progress, path);
   return { path, next: path.findNext(latest), latest, getPartState: findPartState };
 }

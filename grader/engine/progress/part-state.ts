@@ -54,3 +54,14 @@ export function findLastFailure({ results }: ProgressRecord): string | undefined
   );
   return open.sort((a, b) => (results[b]?.timeMs ?? 0) - (results[a]?.timeMs ?? 0))[0];
 }
+
+/** Returns the part that the learner last worked on, unless they have since chosen a path that leaves it out. */
+export function findPlaceOnPath(
+  { general, results, places }: ProgressRecord,
+  path: { includes(part: string): boolean },
+): string | undefined {
+  const { latest, choiceTimeMs = 0 } = general;
+  if (latest === undefined || path.includes(latest)) return latest;
+  const workTimeMs = Math.max(results[latest]?.timeMs ?? 0, places[latest]?.timeMs ?? 0);
+  return workTimeMs >= choiceTimeMs ? latest : undefined;
+}

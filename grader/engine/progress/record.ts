@@ -1,6 +1,6 @@
 /* The record of a learner's progress. It consists of tables, whose entries are checked and stored independently. */
 import * as v from "@badrap/valita";
-import { pathChoices } from "../course/learning-path.ts";
+import { pathChoicePattern } from "../course/learning-path.ts";
 import { parseSkips } from "../way-on/skipped-steps.ts";
 
 const partPattern = /^\d\d\.\d+$/;
@@ -116,7 +116,7 @@ const tables = {
 
 /** The one table whose entries differ in type. */
 const general = v.object({
-  choice: v.union(...pathChoices.map(v.literal)).optional(),
+  choice: matching(pathChoicePattern).optional(),
   choiceTimeMs: count.optional(),
   /** The part that the learner last worked on. */
   latest: matching(partPattern).optional(),

@@ -62,18 +62,24 @@ export function formatNextStep(
   const [first, ...others] = verdicts;
   if (!first) return "";
   const context = getContext(first.rubric.chapter);
-  const praise = formatFullMarks(verdicts, context);
+  const praise = formatFullMarks(verdicts, context, progress);
   if (progress) return [...praise, formatPathSequel(progress)].join("\n");
   return [...praise, ...(others.length > 0 ? [] : [formatNext(describeSequel(first, context))])].join("\n");
 }
 
 /** Returns a line that says what has full marks, unless points are missing. */
-function formatFullMarks(verdicts: readonly ChapterVerdict[], { isOptional }: TerminalContext): string[] {
+function formatFullMarks(
+  verdicts: readonly ChapterVerdict[],
+  { isOptional }: TerminalContext,
+  progress?: LearnerProgress,
+): string[] {
   const isPassed = ({ status }: PartVerdict) => status === "passed";
   if (!listDueParts(verdicts, isOptional).every(isPassed)) return [];
   if (listDueParts(verdicts).every(isPassed))
     return [verdicts.length > 1 ? "Full marks in every chapter." : "Full marks."];
-  return [verdicts.length > 1 ? "Full marks in every part of your path." : "Full marks in the core."];
+  if (verdicts.length > 1) return ["Full marks in every part of your path."];
+  const isCore = !progress || progress.path.kind === "main";
+  return [isCore ? "Full marks in the core." : "Full marks in this chapter's parts of your path."];
 }
 
 /** Returns the unfinished part to work on, if it is among those that were graded. */
@@ -110,10 +116,9 @@ function describePathSequel(
 ): string {
   if (!next) {
     // More of an assignment may be released later.
-    const step =
-      path.kind === "assignment"
-        ? "whatever you like"
-        : `read ${displayPath(chapterPath(chaptersRoot, "summary.md"))}`;
+    const step = path.ending
+      ? `read ${displayPath(chapterPath(chaptersRoot, `${path.ending}.md`))}`
+      : "whatever you like";
     return `${step}, because you have finished ${path.name}.`;
   }
   const state = getPartState(next.part);

@@ -172,8 +172,8 @@ const chapterSpecificPaths = [
   // The cluster's console, its SQL front end and the stores' shared pieces are built on particular exercises.
   /^grader\/cluster\/(commit|sql|stores)\/|^grader\/cli\/commands\/cluster\.ts$/,
   /^grader\/cluster\/(composite-node|controller-main|node-protocol|replica-mover|sql-console)\.ts$/,
-  // These are about the course as a whole: its map, the plans for a term, its old numbers, and the examples in help messages.
-  /\/(diagrams\/database-map\.tsx|syllabus\/plans\.ts|course\/commands\.mjs|releases\/part-numbering\.ts)$/,
+  // These are about the course as a whole: its map, its short course, the plans for a term, its old numbers, and examples in help.
+  /\/(diagrams\/database-map\.tsx|syllabus\/plans\.ts|course\/(short-course\.ts|commands\.mjs)|releases\/part-numbering\.ts)$/,
   // These measure or test the project on particular chapters.
   /\/(benchmarks|scaffold)\/|\/(sample-runs|test-class|test-exports|take-screenshots|wrapped-solutions\/exceptions)\.ts$/,
 ];
