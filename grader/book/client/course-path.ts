@@ -12,7 +12,8 @@ import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import type { CoursePart } from "../pages/course.ts";
 import { readProgress } from "./progress-store.ts";
 
-const readEmbedded = (id: string) =>
+/** Returns the JSON that the document embeds under an ID, or undefined if it has none. */
+export const readEmbedded = (id: string) =>
   JSON.parse(document.getElementById(id)?.textContent ?? "null") ?? undefined;
 
 /** The parts of each page of the book, by its name. */

@@ -1,4 +1,3 @@
-import type { PathChoice } from "#engine/course/learning-path.ts";
 import { allParts } from "./course-path.ts";
 import { enableGlossaryPopups } from "./glossary-popups.ts";
 import { enableOfflineUse } from "./offline.ts";
@@ -75,8 +74,10 @@ recheckProgress();
 addEventListener("storage", ({ key }) => /^(work|progress\/results)\//.test(key ?? "") && recheckProgress());
 addEventListener("pageshow", ({ persisted }) => persisted && recheckProgress());
 for (const input of document.querySelectorAll<HTMLInputElement>(".path-choice input"))
-  input.addEventListener("change", () =>
-    updateProgress({ type: "path-chosen", choice: input.value as PathChoice }),
+  input.addEventListener("change", () => updateProgress({ type: "path-chosen", choice: input.value }));
+for (const link of document.querySelectorAll<HTMLElement>("a[data-path]"))
+  link.addEventListener("click", () =>
+    updateProgress({ type: "path-chosen", choice: link.dataset.path ?? "" }),
   );
 // Reading online must work even if the cache doesn't.
 const offlineSetup = enableOfflineUse().catch(console.warn);

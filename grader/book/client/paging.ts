@@ -69,9 +69,8 @@ export function updateArrows(): void {
   const { page, id } = openPassage;
   const passages = document.body.matches(".writing") ? listLessonPassages(page) : [];
   const index = passages.findIndex((passage) => passage.id === id);
-  const otherPath = document.documentElement.dataset.path === "whole" ? ".path-only" : ".whole-only";
   const point = (arrowId: string, passage: PagePassage | undefined, direction: string) => {
-    const link = page.querySelector<HTMLAnchorElement>(`.pager .${direction}:not(${otherPath})`);
+    const link = page.querySelector<HTMLAnchorElement>(`.pager .${direction}`);
     const arrow = document.getElementById(arrowId) as HTMLAnchorElement;
     arrow.hidden = !passage && !link;
     arrow.href = passage ? `#${passage.id}` : (link?.href ?? "");

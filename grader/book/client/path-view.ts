@@ -1,8 +1,9 @@
 /* Shows the reader's path: their progress, their place on it, and the links that follow it. */
 
 import { formatPartRange, getChapterNumber, type LearningPath } from "#engine/course/learning-path.ts";
-import { findResumeStep } from "#engine/progress/part-state.ts";
+import { findPlaceOnPath, findResumeStep } from "#engine/progress/part-state.ts";
 import { allParts, type BookPart, formatReading, getPartUrl, getReadingUrl } from "./course-path.ts";
+import { showPathInPages } from "./path-pages.ts";
 import { readProgress, readScore } from "./progress-store.ts";
 import { hasRead, hasReadCore } from "./reading-progress.ts";
 
@@ -12,18 +13,22 @@ const selectAll = <E extends Element = HTMLElement>(selector: string) => [
   ...document.querySelectorAll<E>(selector),
 ];
 
+const button = document.querySelector<HTMLAnchorElement>("#begin");
+const invitation = { text: button?.textContent ?? "", href: button?.href ?? "" };
+
 /** Updates everything on the page that depends on the path. `isStarted` says whether the reader has worked on any part. */
 export function showPath(path: BookPath, isStarted: boolean): void {
-  const { latest } = readProgress().general;
+  const latest = findPlaceOnPath(readProgress(), path);
   const next = path.findNext(latest);
   // A reading that the reader has skipped for a later one doesn't hold them back.
   const readings = path.listReadings(latest);
   const reading = readings[readings.findLastIndex(hasRead) + 1];
   const current = getChapterNumber((reading ?? next)?.chapter ?? "");
-  // The style sheet shows the notes about optional pages, which the pages have for the default path, only on that path.
-  document.documentElement.dataset.path = path.kind;
-  for (const input of selectAll<HTMLInputElement>(".path-choice input"))
+  showPathInPages(path);
+  for (const input of selectAll<HTMLInputElement>(".path-choice input")) {
     input.checked = input.value === path.kind;
+    if (input.value === "custom") input.parentElement?.toggleAttribute("hidden", !input.checked);
+  }
   for (const element of selectAll(".course-total")) {
     element.textContent = isStarted || !element.closest(".hero") ? path.formatCount() : "";
     element.style.setProperty(
@@ -33,21 +38,26 @@ export function showPath(path: BookPath, isStarted: boolean): void {
   }
   for (const list of selectAll(".path-stops"))
     list.replaceChildren(...(isStarted || !list.closest(".hero") ? createStops(path, current) : []));
-  const button = document.querySelector<HTMLAnchorElement>("#begin");
   const hasTyped = readProgress().places[latest ?? ""]?.editedStep !== undefined;
-  if (!button || !(isStarted || hasTyped)) return;
-  if (reading) {
-    button.textContent = `Continue with ${formatReading(reading)}`;
+  if (!button) return;
+  // The invitation is to the first part of the book, where a path of the reader's own may not begin.
+  if (!(isStarted || hasTyped) && (path.kind !== "custom" || next === allParts[0])) {
+    button.textContent = invitation.text;
+    button.href = invitation.href;
+  } else if (reading) {
+    button.textContent = `${isStarted || hasTyped ? "Continue" : "Start"} with ${formatReading(reading)}`;
     button.href = getReadingUrl(reading);
   } else if (next) {
     button.textContent = `Continue with ${next.part} ${next.title}`;
     button.href = getResumeUrl(next);
-  } else if (path.kind === "assignment") {
+  } else if (!path.ending) {
     button.textContent = "All done. Review with the quizzes";
     button.href = `./${allParts[0]?.chapter}.html#quiz`;
   } else {
-    button.textContent = "All done. Read the summary";
-    button.href = "./summary.html";
+    button.textContent = path.isShortCourse
+      ? "The short course is complete. See what comes next"
+      : "All done. Read the summary";
+    button.href = `./${path.ending}.html`;
   }
 }
 
@@ -66,7 +76,7 @@ function createStops(path: BookPath, current: string): HTMLElement[] {
     const parts = path.list({ chapter });
     const core = path.findCore(chapter);
     const passed = path.listCounted(chapter).length;
-    const isDone = parts.length > 0 ? passed === parts.length : hasReadCore(core);
+    const isDone = parts.length > 0 ? passed === parts.length : hasReadCore(path, chapter);
     const status = parts.length > 0 ? `${passed} of ${parts.length} passed` : isDone ? "read" : "to read";
     const link = document.createElement("a");
     link.href = `./${(core ?? parts[0])?.chapter}.html`;

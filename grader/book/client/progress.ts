@@ -2,7 +2,12 @@
 import type { ChapterFiles } from "#engine/compiler/part-dependencies.ts";
 import type { StepChoice } from "#engine/course/hints.ts";
 import { listLayerSlugs } from "#engine/course/layers.ts";
-import { isCounted, type LearningPath, type PartState } from "#engine/course/learning-path.ts";
+import {
+  isCounted,
+  type LearningPath,
+  listCorePartIds,
+  type PartState,
+} from "#engine/course/learning-path.ts";
 import { type CheckedScore, getPartState } from "#engine/progress/part-state.ts";
 import { hashString } from "#lib/random";
 import type { CoursePart } from "../pages/course.ts";
@@ -167,12 +172,16 @@ function listChapterParts(path: LearningPath<BookPart>, chapter = ""): BookPart[
   return allParts.filter(({ part, isStretch }) => !isStretch && part.startsWith(`${chapter}.`));
 }
 
-/** Gives each stop of the road a segment for every part of its core. An experiment ends the core, whichever path the reader follows. */
+/** Gives each stop of the road a segment for every part of its core, or in the short course, for that course's parts. */
 function fillRoad(path: LearningPath<BookPart>, states: ReadonlyMap<string, PartState>): void {
   for (const stop of document.querySelectorAll<HTMLElement>(".road [data-stop]")) {
-    const core = path.findCore(stop.dataset.stop ?? "");
+    const { stop: chapter = "" } = stop.dataset;
+    const core = path.findCore(chapter);
     if (!core) continue;
-    const parts = core.sections.flatMap((section) => ("part" in section ? section.part : []));
+    const isOnPath = path.chapters.includes(chapter);
+    const parts = listCorePartIds(core).filter(
+      (part) => !(isOnPath && path.isShortCourse) || path.includes(part),
+    );
     const counted = parts.filter((part) => isCounted(states.get(part) ?? "untouched"));
     const isInDoubt = counted.some((part) => states.get(part) === "changed");
     const isReady = counted.length === parts.length && !isInDoubt;
@@ -183,10 +192,12 @@ function fillRoad(path: LearningPath<BookPart>, states: ReadonlyMap<string, Part
       }),
     );
     const tally = `${counted.length} of ${parts.length} parts passed${isInDoubt ? ", some with earlier code" : ""}`;
+    const status = isOnPath || counted.length > 0 ? tally : `Not part of ${path.name}`;
+    stop.classList.toggle("optional", !isOnPath);
     stop.classList.toggle("started", counted.length > 0);
     stop.classList.toggle("ready", isReady);
     stop.querySelector(".road-parts")?.replaceChildren(...segments);
-    stop.querySelector(".road-status")?.replaceChildren(isReady ? "✓ Ready to run" : tally);
+    stop.querySelector(".road-status")?.replaceChildren(isReady ? "✓ Ready to run" : status);
   }
 }
 
@@ -197,7 +208,7 @@ function fillDatabaseMap(path: LearningPath<BookPart>, states: ReadonlyMap<strin
     const { target = "" } = link.dataset;
     const title = link.querySelector("title")?.textContent;
     if (path.chapters.includes(target) && path.list({ chapter: target }).length === 0) {
-      const isRead = hasReadCore(path.findCore(target));
+      const isRead = hasReadCore(path, target);
       link.classList.toggle("passed", isRead);
       link.style.setProperty("--passed", String(Number(isRead)));
       link.setAttribute("aria-label", `${title}. ${isRead ? "Read" : "To read"}`);

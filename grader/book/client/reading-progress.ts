@@ -1,5 +1,5 @@
 import { recapHeading } from "#engine/course/core.ts";
-import type { ChapterCore, PathReading } from "#engine/course/learning-path.ts";
+import type { AnyLearningPath, PathReading } from "#engine/course/learning-path.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import { buildPath } from "./course-path.ts";
 import { readProgress, updateProgress } from "./progress-store.ts";
@@ -13,10 +13,11 @@ export function hasRead({ chapter, heading }: PathReading): boolean {
   return `${chapter}/${slugifyHeading(heading)}` in readProgress().reading;
 }
 
-/** Returns whether the reader has reached the end of all the readings of a core, and of its recap. */
-export function hasReadCore(core: ChapterCore | undefined): boolean {
+/** Returns whether the reader has reached the end of all of a path's readings in a chapter, and of its recap. */
+export function hasReadCore(path: AnyLearningPath, number: string): boolean {
+  const core = path.findCore(number);
   if (!core) return false;
-  const headings = core.sections.flatMap((section) => ("heading" in section ? section.heading : []));
+  const headings = path.listHeadings(number);
   return [...headings, recapHeading].every((heading) => hasRead({ chapter: core.chapter, heading }));
 }
 
@@ -47,11 +48,11 @@ export function trackReading(chapter: string): void {
   for (const end of ends.keys()) observer.observe(end);
 }
 
-/** Returns the last element of the section that starts at this heading. */
+/** Returns the last element that every reader sees of the section that starts at this heading. */
 function findSectionEnd(heading: Element): Element {
   let end = heading;
-  for (let next = end.nextElementSibling; next && !next.matches("h2, .quiz"); next = end.nextElementSibling)
-    end = next;
+  for (let next = end.nextElementSibling; next && !next.matches("h2, .quiz"); next = next.nextElementSibling)
+    if (!next.matches(".short-course, .full-course")) end = next;
   return end;
 }
 
@@ -63,7 +64,7 @@ export function showReadingProgress(): void {
     const read = listReadSections(chapter);
     const of = Math.min(...read.map(([, sectionCount]) => sectionCount));
     if (read.length === 0) continue;
-    const isPastCore = path.kind !== "whole" && hasReadCore(path.findCore(chapter.slice(0, 2)));
+    const isPastCore = path.kind !== "whole" && hasReadCore(path, chapter.slice(0, 2));
     const extent = isPastCore ? "read up to the recap" : `${read.length} of ${of} sections read`;
     element.textContent = read.length >= of ? "read" : extent;
   }

@@ -3,7 +3,8 @@
  *
  * `<span data-book="in the book">on GitHub</span>` gives a passage two wordings, since GitHub ignores the attribute. A `div`
  * does the same for whole paragraphs and listings. The phrase "run `npm run grade 05.2`" is too frequent for that, and becomes
- * a link that grades the part. Quoted verdicts lose the lines that suggest commands.
+ * a link that grades the part. Likewise, "run `npm run path 12`" becomes a link that chooses the path.
+ * Quoted verdicts lose the lines that suggest commands.
  */
 export function applyBookWording(markdown: string): string {
   return (
@@ -13,6 +14,11 @@ export function applyBookWording(markdown: string): string {
       .replace(/<(span|div)\s+data-book="([^"]*)">.*?<\/\1>/gs, "$2")
       .replace(/\brun\s`npm\srun\sgrade\s(\d\d\.\d+)`/g, "[grade $1 in the editor](editor:$1)")
       .replace(/\bRun\s`npm\srun\sgrade\s(\d\d\.\d+)`/g, "[Grade $1 in the editor](editor:$1)")
+      .replace(
+        /\b([Rr])un\s`npm\srun\spath\s([^`]+)`/g,
+        (_, initial: string, choice: string) =>
+          `[${initial === "R" ? "Choose" : "choose"} this path](path:${choice.split(/\s+/).join("+")})`,
+      )
       .replace(/^```text verdict=.*?^```$/gms, (verdict) =>
         verdict
           .replace(/^Next: .*?(?=^```)/ms, "")

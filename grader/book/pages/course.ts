@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { readChapterText } from "#engine/course/chapter-text.ts";
 import { listChapters, loadRubric, readPathDefinition } from "#engine/course/chapters.ts";
+import { type CoreSection, listCoreSections } from "#engine/course/core.ts";
 import type { PathDefinition } from "#engine/course/learning-path.ts";
 import { lecturePath, questionBankFile, suitePath } from "#engine/course/paths.ts";
 import { listStepHeadings, type Rubric } from "#engine/course/rubric.ts";
@@ -34,6 +35,8 @@ export interface CourseChapter {
   readonly topics?: readonly LectureTopic[];
   readonly puzzles?: readonly CoursePuzzle[];
   readonly parts: readonly CoursePart[];
+  /** The parts and readings of its core, with their times. */
+  readonly core?: readonly CoreSection[];
   /** The default path through the whole book. Only the first entry has it. */
   readonly path?: PathDefinition | undefined;
 }
@@ -51,6 +54,7 @@ export async function loadCourse(root: string, names: readonly string[]): Promis
         name,
         title,
         manifest,
+        core: listCoreSections(text, { parts }),
         ...(index === 0 && { path: readPathDefinition(root) }),
         hasQuiz: existsSync(suitePath(root, name, questionBankFile)),
         ...(existsSync(lecturePath(root, name)) && { topics: readTopics(root, name) }),

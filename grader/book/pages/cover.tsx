@@ -2,7 +2,7 @@ import { type CourseChapter, groupIntoSections } from "./course.ts";
 import { sortPuzzles } from "./course-puzzles.ts";
 import { bookTitle, ChapterNumber, LinkList, renderDocument, ServerIcon } from "./document.tsx";
 import { RawHtml } from "./html.ts";
-import { buildDefaultPath, ChapterNote, PathChoice } from "./path.tsx";
+import { buildDefaultPath, ChapterNote, PathChoice, PathOffer } from "./path.tsx";
 
 const pitch =
   "Write replication, sharding, Raft and distributed SQL in TypeScript. " +
@@ -13,7 +13,7 @@ const roadIntroduction =
   "The road fills in as your parts pass.";
 
 const describeMainPath = (count: number) =>
-  `The main path gets there through the core of every chapter, with ${count} parts to write. The rest is optional.`;
+  `The main path gets there through the core of every chapter, with ${count} parts to write. The short course ends with the store on Raft.`;
 
 /** Renders the cover. `figure` is the HTML of a puzzle or another live figure, and `road` that of the preface's road. */
 export function renderCover(course: readonly CourseChapter[], figure: string, road: string): string {
@@ -52,6 +52,7 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
             )}
             {invite("invitation")}
           </p>
+          <PathOffer course={course} />
           <p class="course-total" />
           <div class="path-stops" />
           <p class="facts">{chapters.length} chapters · graded in your browser · open source</p>

@@ -1,5 +1,5 @@
 import { listPlannedLectures, type PlannedLecture } from "../syllabus/lectures.ts";
-import { termPlans } from "../syllabus/plans.ts";
+import { allPlans } from "../syllabus/plans.ts";
 import type { CourseChapter } from "./course.ts";
 
 /** Returns the name of the page that has a chapter's slides. */
@@ -11,11 +11,11 @@ export function listGeneratedPages(course: readonly CourseChapter[]): string[] {
   return ["index", "lectures", "puzzles", ...decks, ...listLectures(course).map(({ page }) => page)];
 }
 
-/** Lists the lectures of every plan for a term, apart from those that need a chapter which this book leaves out. */
+/** Lists the lectures of every plan, apart from those that need a chapter which this book leaves out. */
 export function listLectures(course: readonly CourseChapter[]): PlannedLecture[] {
   const isInBook = (topic: string) =>
     course.some(({ name, topics }) => topics && name.startsWith(topic.slice(0, 2)));
-  return [...termPlans.values()]
+  return allPlans
     .flatMap(listPlannedLectures)
     .filter(({ plannedTopics }) => plannedTopics.length > 0 && plannedTopics.every(isInBook));
 }

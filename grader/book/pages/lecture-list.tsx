@@ -1,12 +1,13 @@
 import type { ComponentChildren } from "preact";
 import { formatTopics, sumMinutes } from "../lectures/topics.ts";
 import { findTopics } from "../syllabus/lectures.ts";
-import { termPlans } from "../syllabus/plans.ts";
+import { allPlans } from "../syllabus/plans.ts";
 import type { CourseChapter } from "./course.ts";
 import { formatChapterTitle, LinkList, renderDocument } from "./document.tsx";
 import { getSlidesPage, listLectures } from "./generated-pages.ts";
 
-const description = "Slides for a course of ten weeks or fourteen, with live figures and speaker’s notes.";
+const description =
+  "Slides for a course of six, ten or fourteen weeks, with live figures and speaker’s notes.";
 
 const keys = [
   [
@@ -39,7 +40,7 @@ export function renderLectureList(course: readonly CourseChapter[]): string {
           The figures are live, so you can also click them. For a PDF, follow <i>Print</i>, and print that
           page.
         </p>
-        {[...termPlans.keys()].map((weekCount) => (
+        {allPlans.map(({ length: weekCount }) => (
           <Schedule weekCount={weekCount} course={course} />
         ))}
         <h2>Slides by chapter</h2>

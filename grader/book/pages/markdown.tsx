@@ -5,6 +5,7 @@ import { renderToString } from "preact-render-to-string";
 import { replaceLiveFigures } from "#engine/course/live-figures.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import { applyBookWording } from "./book-wording.ts";
+import { markCourseWording } from "./course-wording.ts";
 import { inlineDiagrams } from "./diagrams.tsx";
 import { type GlossaryTerm, markGlossaryLinks } from "./glossary.tsx";
 import { highlightLines } from "./highlight-code.tsx";
@@ -50,7 +51,11 @@ export function createParser(
     slugify: slugifyHeading,
     permalink: anchor.permalink.headerLink({ safariReaderFix: true }),
   });
-  md.use(markPageStarts).use(foldExplanations).use(formatLessons).use(markHeadingNumbers);
+  md.use(markCourseWording)
+    .use(markPageStarts)
+    .use(foldExplanations)
+    .use(formatLessons)
+    .use(markHeadingNumbers);
   md.use(linkTraceLines).use(markGlossaryLinks, terms).use(demoteEmptyHeaders).use(rewriteLinks);
   // These turn tokens into HTML, so they come after the rules that change text.
   md.use(renderPredictBoxes).use(inlineDiagrams).use(renderRoad).use(groupOpening);
@@ -186,7 +191,7 @@ function groupOpening(md: MarkdownIt): void {
   });
 }
 
-/** Rewrites relative links to Markdown files so that they point to the rendered pages, and "editor:" links. */
+/** Rewrites relative links to Markdown files so that they point to the rendered pages, and "editor:" and "path:" links. */
 function rewriteLinks(md: MarkdownIt): void {
   const renderLink = md.renderer.rules.link_open;
   md.renderer.rules.link_open = (tokens, index, options, env, self) => {
@@ -195,6 +200,9 @@ function rewriteLinks(md: MarkdownIt): void {
     if (href.startsWith("editor:")) {
       token?.attrSet("href", "#workspace");
       token?.attrSet("data-editor", href.slice("editor:".length));
+    } else if (href.startsWith("path:")) {
+      token?.attrSet("href", "./index.html");
+      token?.attrSet("data-path", href.slice("path:".length).replaceAll("+", " "));
     } else if (!/^[a-z]+:/.test(href)) token?.attrSet("href", href.replace(/\.md(?=#|$)/, ".html"));
     return renderLink
       ? renderLink(tokens, index, options, env, self)

@@ -32,8 +32,8 @@ test("following Next from chapter 01 visits every part and reading of the cores,
     const article = articles.find((each) => id === "" || each.includes(`<h2 id="${id}"`)) ?? "";
     expect(article, `${name}#${id}`).not.toContain("· Optional");
     visited.push(article.includes('class="part-facts"') ? `${name}#${id}` : "");
-    const link = /class="forward(?: path-only)?"[^>]*href="(?:\.\/(.*?)\.html|#(.*?))"/.exec(article);
-    if (link?.[1]) expect(article).toContain('class="further path-only" href="#going-further"');
+    const link = /class="forward"[^>]*href="(?:\.\/(.*?)\.html|#(.*?))"/.exec(article);
+    if (link?.[1]) expect(article).toContain('class="further" href="#going-further">');
     name = link?.[1] ?? name;
     id = link?.[2] ?? "";
   }
@@ -41,7 +41,6 @@ test("following Next from chapter 01 visits every part and reading of the cores,
     listCoreSections(readChapterText(projectRoot, slug)).map(({ anchor }) => `${slug}#${anchor}`),
   );
   expect([...visited.filter(Boolean), name]).toEqual([...sections, "summary"]);
-  expect(html.get("07-cap")).toContain('class="forward whole-only" href="#going-further"');
 });
 
 test("a step's explanation is folded, with its figure, and has its own search result", () => {
@@ -141,8 +140,9 @@ test("the front matter comes before the chapters, and the cover starts the reade
     "how-a-node-works",
     "01-first-node",
   ]);
-  expect(names.slice(-7)).toEqual([
+  expect(names.slice(-8)).toEqual([
     "summary",
+    "after-the-short-course",
     "debugging",
     "testing",
     "cluster",

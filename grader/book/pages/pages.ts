@@ -1,6 +1,7 @@
 import { readdirSync } from "node:fs";
 import { listChapterFiles, readChapterText, readPage } from "#engine/course/chapter-text.ts";
 import { chapterPath } from "#engine/course/paths.ts";
+import { shortCourseEnding } from "#engine/course/short-course.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { renderStill } from "../stills/still-file.tsx";
 import { lintPredictions } from "../text/predictions.ts";
@@ -27,6 +28,7 @@ const pageOrder = [
   "how-a-node-works",
   "NN",
   "summary",
+  shortCourseEnding,
   "debugging",
   "testing",
   "cluster",

@@ -1,6 +1,9 @@
-/* Renders what a page says about the default path. The style sheet hides it from a reader who follows the whole course. */
-import { formatPartRange, LearningPath } from "#engine/course/learning-path.ts";
+/* Renders what a page says about the default path. client/path-pages.ts corrects it for a reader who has chosen another. */
+import { estimatePathHours } from "#engine/course/core.ts";
+import { getChapterNumber, LearningPath } from "#engine/course/learning-path.ts";
+import { selectShortSections } from "#engine/course/short-course.ts";
 import type { CourseChapter, CoursePart } from "./course.ts";
+import { formatChapterNote } from "./page-path.ts";
 
 /** Returns the path that a reader follows unless they choose another. */
 export function buildDefaultPath(course: readonly CourseChapter[]): LearningPath<CoursePart> {
@@ -12,42 +15,65 @@ export function buildDefaultPath(course: readonly CourseChapter[]): LearningPath
 
 /** Notes in a list of chapters that this one is optional or only read, or which parts are on the path if only some are. */
 export function ChapterNote({ path, chapter }: { path: LearningPath<CoursePart>; chapter: CourseChapter }) {
-  const { name, parts } = chapter;
-  const included = path.list({ chapter: name.slice(0, 2) });
-  if (parts.length === 0 || path.kind === "whole") return null;
-  if (!path.chapters.includes(name.slice(0, 2))) return <OptionalNote />;
-  if (included.length > 0 && parts.every((part) => part.isStretch || included.includes(part))) return null;
+  return <PathNote text={formatChapterNote(path, chapter.name, chapter.parts)} chapter={chapter.name} />;
+}
+
+/** Marks a chapter or a page in a list of links. The style sheet hides a note that has no text. */
+export function PathNote({ text, chapter }: { text: string; chapter?: string }) {
   return (
     <>
       {" "}
-      <small class="path-note">({included.length > 0 ? formatPartRange(included) : "reading"})</small>
+      <small class={text === "optional" ? "path-note optional" : "path-note"} data-chapter={chapter}>
+        {text}
+      </small>
     </>
   );
 }
 
-/** Marks a chapter or a part in a list of links. */
-export function OptionalNote() {
-  return (
-    <>
-      {" "}
-      <small class="path-note optional">optional</small>
-    </>
-  );
-}
-
-/** Shows the choice between the main path and the whole course, which an assignment doesn't offer. */
+/** Shows the choice of a path, which an assignment doesn't offer. */
 export function PathChoice({ path, name }: { path: LearningPath<CoursePart>; name: string }) {
   if (path.kind !== "main") return null;
+  const labels = { short: "The short course", main: "The main path", whole: "The whole course" };
   return (
     <div class="path-choice" role="radiogroup" aria-label="Your path">
-      <label>
-        <input type="radio" name={name} value="main" checked />
-        The main path
+      {Object.entries(labels).map(([value, label]) => (
+        <label>
+          <input type="radio" name={name} value={value} checked={value === "main"} />
+          {label}
+        </label>
+      ))}
+      <label hidden>
+        <input type="radio" name={name} value="custom" />
+        Your own choice
       </label>
-      <label>
-        <input type="radio" name={name} value="whole" />
-        The whole course
-      </label>
+    </div>
+  );
+}
+
+/** Offers a newcomer the short course and the main path, with what each builds and how long it takes. */
+export function PathOffer({ course }: { course: readonly CourseChapter[] }) {
+  if (buildDefaultPath(course).kind !== "main") return null;
+  const short = course.flatMap(({ name, core = [] }) => selectShortSections(getChapterNumber(name), core));
+  const main = course.flatMap(({ core = [] }) => core);
+  const offers = [
+    [
+      "short",
+      "The short course",
+      short,
+      "A partitioner, a quorum store, vector clocks, two-phase commit and Raft",
+    ],
+    ["main", "The main path", main, "All that and more, up to a SQL database"],
+  ] as const;
+  return (
+    <div class="path-choice path-offer" role="radiogroup" aria-label="How far to go">
+      {offers.map(([value, label, sections, result]) => (
+        <label>
+          <input type="radio" name="offered-path" value={value} checked={value === "main"} />
+          <span>
+            <b>{label}</b>, about {estimatePathHours(sections)} hours<small>{result}</small>
+          </span>
+        </label>
+      ))}
     </div>
   );
 }

@@ -1,9 +1,9 @@
 /* Names the lectures of a plan, and finds their topics among the chapters' slides. */
 import { createAuthoringError } from "#engine/variants/authoring-error.ts";
 import type { LectureTopic } from "../lectures/topics.ts";
-import type { PlannedTopic, PlannedWeek } from "./plans.ts";
+import type { PlannedTopic } from "./plans.ts";
 
-/** One of the two lectures of a week. */
+/** One of the lectures of a week. */
 export interface PlannedLecture {
   readonly weekCount: number;
   readonly week: number;
@@ -17,7 +17,9 @@ export interface PlannedLecture {
 }
 
 /** Lists a plan's lectures in order. */
-export function listPlannedLectures(plan: readonly PlannedWeek[]): PlannedLecture[] {
+export function listPlannedLectures(
+  plan: readonly { readonly lectures: readonly (readonly PlannedTopic[])[] }[],
+): PlannedLecture[] {
   return plan.flatMap(({ lectures }, i) =>
     lectures.map((plannedTopics, j) => {
       const weekCount = plan.length;

@@ -327,10 +327,50 @@ const fourteenWeeks: readonly PlannedWeek[] = [
   },
 ];
 
-/** The plans, by their number of weeks. */
+/** One week of the module, which has a single lecture, and no papers, problems or recitations. */
+export interface ModuleWeek extends Pick<PlannedWeek, "theme" | "work"> {
+  readonly lectures: readonly [readonly PlannedTopic[]];
+}
+
+/** The short course as a module. Its `work` counts only that course's parts. */
+export const modulePlan: readonly ModuleWeek[] = [
+  { theme: "RPC", lectures: [["01 Timeouts, retries and idempotence"]], work: ["01.4"] },
+  { theme: "Quorums", lectures: [["04 Quorum reads and writes", "05 Hash partitioning"]], work: ["04.2"] },
+  {
+    theme: "Partitioning and clocks",
+    lectures: [["05 Ranges and routing", "08 Clocks and causality"]],
+    work: ["05.3", "08.2"],
+  },
+  {
+    theme: "Two-phase commit",
+    lectures: [["10 Serializability and locking", "10 Two-phase commit"]],
+    work: ["10.4"],
+  },
+  {
+    theme: "Raft: elections",
+    lectures: [["12 Terms and leader election", "12 Log replication"]],
+    work: ["12.1"],
+  },
+  {
+    theme: "Raft: the log",
+    lectures: [["12 The commit rule", "12 Restarts", "12 Elections in practice"]],
+    work: ["12.3"],
+  },
+];
+
+/** The weight of each component of the module's grade, and the points of its exam. */
+export const moduleComponents = {
+  programming: { weight: 40 },
+  final: { weight: 60, points: 21, supervised: true },
+} as const;
+
+/** The plans for a whole term, by their number of weeks. */
 export const termPlans: ReadonlyMap<number, readonly PlannedWeek[]> = new Map(
   [tenWeeks, fourteenWeeks].map((plan) => [plan.length, plan]),
 );
+
+/** Every plan, including the module. */
+export const allPlans = [modulePlan, ...termPlans.values()];
 
 /** Something that a student should be able to do by the end of either plan. Exams are planned from these. */
 export interface LearningOutcome {

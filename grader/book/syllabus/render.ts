@@ -1,14 +1,17 @@
-/* Rewrites the regions between `<!-- generated: NAME -->` and `<!-- end -->` in the syllabus and the preface. */
+/* Rewrites the regions between `<!-- generated: NAME -->` and `<!-- end -->` in the syllabus, the preface and the README. */
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { getOptionalFile } from "#engine/course/chapter-text.ts";
+import { estimatePathHours } from "#engine/course/core.ts";
 import { formatPartRange } from "#engine/course/learning-path.ts";
+import { selectShortSections } from "#engine/course/short-course.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import { createAuthoringError } from "#engine/variants/authoring-error.ts";
 import { formatTopics, sumMinutes } from "../lectures/topics.ts";
-import { learningOutcomes, termPlans } from "./plans.ts";
+import { learningOutcomes, moduleComponents, modulePlan, termPlans } from "./plans.ts";
 import {
+  buildModule,
   buildSchedule,
   type ChapterOutline,
   getAssignmentKey,
@@ -19,14 +22,14 @@ import {
   type ScheduledLecture,
   type ScheduledProblem,
   type ScheduledWeek,
+  type ScheduledWork,
   scheduleLectures,
   sumChapterHours,
-  sumHours,
   sumWeeklyHours,
   type WeeklyAssignment,
 } from "./schedule.ts";
 
-const documents = ["docs/syllabus.md", "chapters/preface.md"];
+const documents = ["docs/syllabus.md", "chapters/preface.md", "README.md"];
 /** The British format omits the serial comma, as the course does. */
 const list = new Intl.ListFormat("en-GB");
 
@@ -35,12 +38,18 @@ export function renderSyllabusDocuments(
   root: string,
   outlines: readonly ChapterOutline[],
 ): Map<string, string> {
+  const regions = {
+    outcomes: renderOutcomes(),
+    paths: renderPaths(outlines),
+    "main-path": renderMainPath(outlines),
+    "short-course": renderShortCourse(outlines),
+    module: renderModule(outlines),
+  };
   const render = (path: string) =>
     readFileSync(join(root, path), "utf8")
-      .replace(/(?<=<!-- generated: outcomes -->).*?(?=<!-- end -->)/s, () => `\n\n${renderOutcomes()}\n\n`)
       .replace(
-        /(?<=<!-- generated: main-path -->).*?(?=<!-- end -->)/s,
-        () => `\n\n${renderMainPath(outlines)}\n\n`,
+        new RegExp(`(?<=<!-- generated: (${Object.keys(regions).join("|")}) -->).*?(?=<!-- end -->)`, "gs"),
+        (_, name: keyof typeof regions) => `\n\n${regions[name]}\n\n`,
       )
       .replace(
         /(<!-- generated: syllabus (\d+) -->).*?<!-- end -->/gs,
@@ -65,28 +74,91 @@ function renderOutcomes(): string {
 /** Renders the size of the main path, and of what it leaves out, for the preface. */
 function renderMainPath(outlines: readonly ChapterOutline[]): string {
   const coreParts = outlines.flatMap(listCoreParts);
-  const coreHours = sumHours(outlines.flatMap(({ core }) => core));
+  const coreHours = estimatePathHours(outlines.flatMap(({ core }) => core));
   const optional = outlines.flatMap(({ parts }) => parts).filter(({ part }) => !coreParts.includes(part));
-  const optionalHours = sumHours(optional.flatMap(({ effort }) => effort ?? []));
-  const roundToFive = (hours: number) => 5 * Math.round(hours / 5);
-  return `The main path has ${coreParts.length} parts, and takes about ${roundToFive(coreHours)} hours with its readings.
-The ${optional.length} optional parts would take another ${roundToFive(optionalHours)}.`;
+  const optionalHours = estimatePathHours(optional.flatMap(({ effort }) => effort ?? []));
+  return `The main path has ${coreParts.length} parts, and takes about ${coreHours} hours with its readings.
+The ${optional.length} optional parts would take another ${optionalHours}.`;
 }
 
-function renderSyllabus(weeks: readonly ScheduledWeek[], lectures: readonly ScheduledLecture[]): string {
-  const rows = weeks.map((week) => [
-    week.number,
-    `${week.theme}${week.hasMidterm ? ", and the **midterm**" : ""}`,
-    week.assignments.map(formatRange).join(", "),
-    week.assignments
+const listShortSections = ({ number, core }: ChapterOutline) => selectShortSections(number, core);
+
+/** Renders the README's offer of the two paths. */
+function renderPaths(outlines: readonly ChapterOutline[]): string {
+  const shortHours = estimatePathHours(outlines.flatMap(listShortSections));
+  const mainHours = estimatePathHours(outlines.flatMap(({ core }) => core));
+  return `- **[The short course](chapters/preface.md#the-short-course), about ${shortHours} hours,** builds a partitioner,
+  a quorum store, vector clocks, two-phase commit and Raft. Choose it on the book's cover, or with \`npm run path short\`.
+- **[The main path](chapters/preface.md#the-main-path), about ${mainHours} hours,** builds those and more, up to the database.
+  It is the default. Both start with the same exercise, and you can switch at any time.`;
+}
+
+/** Renders the size of the short course, and its parts, for the preface. */
+function renderShortCourse(outlines: readonly ChapterOutline[]): string {
+  const sections = outlines.flatMap(listShortSections);
+  const rows = outlines.flatMap((outline) => {
+    const parts = listShortSections(outline).flatMap(({ part }) => part ?? []);
+    return parts.length > 0
+      ? [[`[${outline.number} ${outline.title}](${outline.slug}.md)`, formatPartRange(parts)]]
+      : [];
+  });
+  const count = sections.filter(({ part }) => part).length;
+  return `The short course has ${count} parts, and takes about ${estimatePathHours(sections)} hours with its readings.
+
+${formatTable(["Chapter", "Parts"], rows)}`;
+}
+
+function renderModule(outlines: readonly ChapterOutline[]): string {
+  const weeks = buildModule(outlines);
+  const lectures = scheduleLectures(modulePlan, outlines);
+  const { programming, final } = moduleComponents;
+  return [
+    formatSchedule(weeks.map((week) => formatWeekRow(week, week.theme, sumChapterHours(week)))),
+    formatTable(
+      ["Week", "Lecture", "Minutes", "To hand in"],
+      lectures.map((lecture, i) => [
+        lecture.week,
+        linkLecture(lecture),
+        sumMinutes(lecture.topics),
+        formatPackCommand(weeks[i]?.assignments ?? []),
+      ]),
+    ),
+    `Programming counts for ${programming.weight}% of the grade, and a final exam of ${final.points} points for ${final.weight}%.`,
+  ].join("\n\n");
+}
+
+function formatSchedule(rows: readonly (string | number)[][]): string {
+  return formatTable(["Week", "Topic", "Parts due", "Marked as", "Out of", "Hours"], rows);
+}
+
+function formatWeekRow({ number, assignments }: ScheduledWork, topic: string, hours: number) {
+  return [
+    number,
+    topic,
+    assignments.map(formatRange).join(", "),
+    assignments
       .map(
         (due) =>
           `${getAssignmentKey(due)} (${getAssignmentPoints(due)} points, weight ${getAssignmentWeight(due)})`,
       )
       .join(", "),
-    week.assignments.reduce((sum, due) => sum + getAssignmentWeight(due), 0),
-    Math.round(sumWeeklyHours(week)),
-  ]);
+    assignments.reduce((sum, due) => sum + getAssignmentWeight(due), 0),
+    Math.round(hours),
+  ];
+}
+
+function formatPackCommand(assignments: readonly WeeklyAssignment[]): string {
+  return `\`npm run pack ${assignments.map(({ chapter }) => chapter.number).join(" ")}\``;
+}
+
+function renderSyllabus(weeks: readonly ScheduledWeek[], lectures: readonly ScheduledLecture[]): string {
+  const rows = weeks.map((week) =>
+    formatWeekRow(
+      week,
+      `${week.theme}${week.hasMidterm ? ", and the **midterm**" : ""}`,
+      sumWeeklyHours(week),
+    ),
+  );
   const listNumbers = (some: readonly ScheduledWeek[]) =>
     listDueChapters(some)
       .map(({ chapter }) => chapter.number)
@@ -99,7 +171,7 @@ function renderSyllabus(weeks: readonly ScheduledWeek[], lectures: readonly Sche
   );
   const exam = (flags: string) => `    npm run class exam -- --class=../class ${flags} --version-count=2`;
   return [
-    formatTable(["Week", "Topic", "Parts due", "Marked as", "Out of", "Hours"], rows),
+    formatSchedule(rows),
     `The midterm covers the assigned parts and readings of chapters ${list.format(midterm)}, and the final ` +
       "covers the whole term.",
     "For the instructor, these commands set up the deadlines and weights, and write both exams:",
@@ -129,7 +201,7 @@ function renderWeek(week: ScheduledWeek, weekCount: number, lectures: readonly S
     ...assignments.flatMap(({ challenge }) =>
       challenge ? [`- **Also required:** ${formatParts([challenge])}.`] : [],
     ),
-    `- **To hand in:** \`npm run pack ${assignments.map(({ chapter }) => chapter.number).join(" ")}\`.`,
+    `- **To hand in:** ${formatPackCommand(assignments)}.`,
     `- **Written problem:** ${formatProblem(problem)}.`,
     `- **Workload:** about ${Math.round(sumWeeklyHours(week))} hours, ${Math.round(sumChapterHours(week))} of them in the workbook.`,
   ].join("\n");
@@ -150,11 +222,15 @@ function formatReading({ chapter, sections, parts, challenge }: WeeklyAssignment
   return `${linkChapter(chapter, `${chapter.number} ${chapter.title}`)}, ${passages.join(", and then ")}`;
 }
 
-/** The link works while `npm start` is running on its usual port. */
-function formatLecture({ number, page, topics }: ScheduledLecture): string {
+function formatLecture(lecture: ScheduledLecture): string {
+  const { number, topics } = lecture;
   if (topics.length === 0) return `- **Lecture ${number}:** the midterm exam.`;
-  const link = `[${formatTopics(topics)}](http://127.0.0.1:4040/${page}.html)`;
-  return `- **Lecture ${number}:** ${link}, ${sumMinutes(topics)} minutes.`;
+  return `- **Lecture ${number}:** ${linkLecture(lecture)}, ${sumMinutes(topics)} minutes.`;
+}
+
+/** The link works while `npm start` is running on its usual port. */
+function linkLecture({ page, topics }: ScheduledLecture): string {
+  return `[${formatTopics(topics)}](http://127.0.0.1:4040/${page}.html)`;
 }
 
 function formatProblem({ chapter, number, kind }: ScheduledProblem): string {

@@ -4,11 +4,12 @@ import { readChapterText } from "#engine/course/chapter-text.ts";
 import { loadRubrics } from "#engine/course/chapters.ts";
 import { type CoreSection, listCoreSections, readCoreText } from "#engine/course/core.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
+import { selectShortSections } from "#engine/course/short-course.ts";
 import { createAuthoringError } from "#engine/variants/authoring-error.ts";
 import { type LectureTopic, readTopics } from "../lectures/topics.ts";
 import { listCitations } from "../text/bibliography.ts";
 import { findTopics, listPlannedLectures, type PlannedLecture } from "./lectures.ts";
-import type { PlannedWeek } from "./plans.ts";
+import { type ModuleWeek, modulePlan, type PlannedWeek } from "./plans.ts";
 
 /** The facts about a chapter that a syllabus is made from. */
 export interface ChapterOutline {
@@ -183,13 +184,44 @@ export function buildSchedule(
   });
 }
 
+/** A week of the module, with its work filled in from the chapters. */
+export type ScheduledWork = Pick<ScheduledWeek, "number" | "theme" | "assignments">;
+
+/**
+ * Fills in the module's weeks, from chapters that are cut down to the short course.
+ *
+ * @throws AuthoringError if the plan names a part that isn't in that course.
+ */
+export function buildModule(outlines: readonly ChapterOutline[]): ScheduledWork[] {
+  const chapters = outlines.map((outline) => {
+    const core = selectShortSections(outline.number, outline.core);
+    const parts = outline.parts.filter(({ part }) => core.some((section) => section.part === part));
+    return { ...outline, core, parts };
+  });
+  const done: WeeklyAssignment[] = [];
+  return modulePlan.map(({ theme, work }, i) => {
+    const assignments = work.map((id) => {
+      const chapter = chapters.find(({ parts }) => parts.some(({ part }) => part === id));
+      if (!chapter)
+        throw createAuthoringError(
+          "grader/book/syllabus/plans.ts",
+          `Week ${i + 1} of the module names ${id}, which isn't in the short course.`,
+        );
+      const earlier = done.filter((assignment) => assignment.chapter === chapter);
+      return assignWork(id, chapter, earlier, chapter.parts.at(-1)?.part === id);
+    });
+    done.push(...assignments);
+    return { number: i + 1, theme, assignments };
+  });
+}
+
 /**
  * Fills in a plan's lectures. This is separate from its weeks, so that setting deadlines doesn't depend on the slides.
  *
  * @throws AuthoringError if the plan names a topic that doesn't exist.
  */
 export function scheduleLectures(
-  plan: readonly PlannedWeek[],
+  plan: readonly (PlannedWeek | ModuleWeek)[],
   outlines: readonly ChapterOutline[],
 ): ScheduledLecture[] {
   const topics = outlines.flatMap((outline) => outline.topics);
@@ -315,7 +347,7 @@ export const getAssignmentWeight = ({ parts, challenge }: WeeklyAssignment) =>
   );
 
 /** Returns the hours that a week's chapters take. */
-export const sumChapterHours = ({ assignments }: ScheduledWeek) =>
+export const sumChapterHours = ({ assignments }: ScheduledWork) =>
   assignments.reduce((sum, { hours, challenge }) => sum + hours + (challenge?.hours ?? 0), 0);
 
 /** Returns a week's hours outside class. docs/syllabus.md explains the allowances that are added to the chapters' hours. */

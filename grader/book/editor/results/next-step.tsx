@@ -60,9 +60,9 @@ export function NextLinks({ rubric, part }: { readonly rubric: Rubric; readonly 
           {label}
         </a>
       )}
-      {!reading && !next && path.kind !== "assignment" && (
-        <a class="button" href="./summary.html">
-          Next: the summary
+      {!reading && !next && path.ending && (
+        <a class="button" href={`./${path.ending}.html`}>
+          {path.isShortCourse ? "The short course is complete" : "Next: the summary"}
         </a>
       )}
       {!nextHere && hasConsole && <a href={`./${slug}.html?console`}>Open your database</a>}
@@ -75,11 +75,12 @@ export function NextLinks({ rubric, part }: { readonly rubric: Rubric; readonly 
   );
 }
 
-/** Returns the heading of a puzzle that is the only page between two parts, and so introduces the second. */
+/** Returns the heading of a puzzle that is the path's only page between two parts, and so introduces the second. */
 function findPuzzleBetween(part: string, next: string): Element | undefined {
   const lesson = `.page[data-part="${part}"]`;
-  const selector = `:is(${lesson}, ${lesson} + [data-continues]) + .page:has(+ [data-part="${next}"]) > h2[id^="puzzle-"]`;
-  return document.querySelector(selector) ?? undefined;
+  const puzzle = document.querySelector(`.page:has(+ [data-part="${next}"]) > h2[id^="puzzle-"]`);
+  const link = `:is(${lesson}, ${lesson} + [data-continues]) .pager .forward[href="#${puzzle?.id}"]`;
+  return puzzle && document.querySelector(link) ? puzzle : undefined;
 }
 
 /** A chapter's first part builds on its introduction, so the reader starts there. */

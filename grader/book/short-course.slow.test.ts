@@ -1,0 +1,80 @@
+import type { Page } from "playwright-core";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { shortCourseParts } from "#engine/course/short-course.ts";
+import { browser, describeInBrowser } from "#support/test-browser.ts";
+import { buildProgressScript } from "./sample-progress.ts";
+import { type BookServer, buildAndServeBook } from "./test-server.ts";
+
+describeInBrowser("the short course", () => {
+  let server: BookServer;
+  beforeAll(async () => {
+    server = await buildAndServeBook();
+  });
+  afterAll(() => server?.close());
+
+  async function openCover() {
+    const page = await (await browser.newContext({ serviceWorkers: "block" })).newPage();
+    await page.goto(`${server.base}index.html`);
+    await page.locator(".hero").getByLabel("The short course").check();
+    return page;
+  }
+
+  async function passParts(page: Page, parts: readonly string[]) {
+    await page.evaluate(buildProgressScript({ [parts.at(-1) ?? ""]: 100 }));
+    await page.evaluate(`localStorage["progress/general/latest"] = '"${parts.at(-1)}"'`);
+    await page.reload();
+    await page
+      .locator(".hero .course-total", { hasText: `${parts.length} of 16 parts of the short course` })
+      .waitFor();
+  }
+
+  test("is what the arrows lead through, in its own wording", async () => {
+    const page = await openCover();
+    await expect
+      .poll(() => page.locator('[data-stop="03"] .road-status').innerText())
+      .toBe("Not part of the short course");
+    await page.goto(`${server.base}01-first-node.html`);
+    const parts: string[] = [];
+    let text = "";
+    while (!page.url().includes("after-the-short-course")) {
+      await page.locator(":root[data-short-course]").waitFor();
+      const shown = page.locator("main > .page:not([hidden])");
+      parts.push((await shown.getAttribute("data-part")) ?? "");
+      text += await shown.innerText();
+      const href = (await page.locator("#next").getAttribute("href")) ?? "";
+      await page.locator("#next").click();
+      await page.waitForURL(href);
+    }
+    expect(parts.filter(Boolean)).toEqual(shortCourseParts.flat());
+    expect(text).toContain("Your box office closed whenever its server was down");
+    expect(text).not.toMatch(/· Optional|InstallSnapshot|Chapter 2 works out/i);
+    await page.context().close();
+  });
+
+  test("is what Continue leads through, until it says that the course is complete", async () => {
+    const page = await openCover();
+    const visited = ["01.1"];
+    const readings: string[] = [];
+    const button = page.locator("#begin");
+    await passParts(page, visited);
+    while (!(await button.innerText()).includes("The short course is complete")) {
+      const part = /\d\d\.\d+/.exec(await button.innerText())?.[0];
+      if (part) {
+        visited.push(part);
+        await passParts(page, visited);
+        continue;
+      }
+      const [, chapter, id = "opening"] =
+        /([\w-]+)\.html(?:#(.*))?$/.exec((await button.getAttribute("href")) ?? "") ?? [];
+      expect(readings).not.toContain(`${chapter}/${id}`);
+      readings.push(`${chapter}/${id}`);
+      await page.evaluate(`localStorage["progress/reading/${chapter}/${id}"] = "20"`);
+      await page.reload();
+    }
+    expect(visited).toEqual(shortCourseParts.flat());
+    expect(readings.filter((id) => id.endsWith("run-it-for-real"))).toHaveLength(5);
+    expect(readings.join()).not.toMatch(/tombstones|routing|moving-a-shard/);
+    await expect.poll(() => button.getAttribute("href")).toContain("after-the-short-course.html");
+    await page.context().close();
+  });
+});
