@@ -37,6 +37,8 @@ export interface ShortAnswerDraw {
 export interface ShortAnswerTemplate {
   /** The ID of the part that teaches the answer, followed by a name, such as "12.2/completeness". */
   readonly name: string;
+  /** Another part that some of its cases rely on. An exam that leaves out that part doesn't use the template. */
+  readonly alsoNeeds?: string;
   /** The number of marks that its tasks have in all. */
   readonly points: number;
   /** The templates that give a point for the same answer, and so shouldn't be on the same paper. One of a pair names the other. */

@@ -105,10 +105,13 @@ export function getFingerprint({
 
 /** Lists the pools for the parts that the exam may ask about. */
 export function listPools(chapter: ExamChapter): QuestionPool[] {
+  const isTaught = (id: string) => chapter.parts.some(({ part }) => part === id);
   return [
     ...chapter.templates.map((template) => createChoicePool(chapter, template)),
-    ...chapter.shortAnswers.map(createShortAnswerPool),
-  ].filter((pool) => chapter.parts.some(({ part }) => part === pool.part));
+    ...chapter.shortAnswers
+      .filter(({ alsoNeeds }) => !alsoNeeds || isTaught(alsoNeeds))
+      .map(createShortAnswerPool),
+  ].filter((pool) => isTaught(pool.part));
 }
 
 function createShortAnswerPool(template: ShortAnswerTemplate): QuestionPool {

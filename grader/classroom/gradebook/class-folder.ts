@@ -194,6 +194,7 @@ export function initClassFolder(
     partNumbering,
     timeZone: zone,
     chapters: work?.chapters ?? Object.fromEntries(listChapters(root).map((slug) => [slug.slice(0, 2), {}])),
+    shortCourse: work?.shortCourse,
     components: work?.components,
     late: { percentPerDay: 10, maxDays: 5 },
     extensions: [],

@@ -4,9 +4,11 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { findTarget } from "#engine/compiler/targets.ts";
 import { listChapters, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
+import { shortCourseParts } from "#engine/course/short-course.ts";
 import { sum } from "#engine/runner/score.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { loadExamChapters } from "../exams/build-exam.ts";
+import { listPools } from "../exams/question-pool.ts";
 import { renderReadme } from "../handout/readme.ts";
 import { selectWork } from "../handout/select-work.ts";
 import { assertPointsPossible, describeChapter, describeChapters } from "./build-gradebook.ts";
@@ -145,13 +147,28 @@ test("a new fourteen-week class does 04.7 instead of the parts that repeat other
   await check({ "04": {}, "07": {} }, [quorums, cap], [100, 100]);
 });
 
+test("the module is the short course, with six deadlines, and an exam on nothing else", async () => {
+  const path = createTestFolder();
+  initClassFolder(path, projectRoot, await planDeadlines(projectRoot, "6", "2027-01-11"), "UTC");
+  const work = await selectWork(projectRoot, { class: path });
+  expect(work).toMatchObject({ assignment: shortCourseParts, shortCourse: true });
+  expect(work.deadlines).toHaveLength(6);
+  const { policy } = readClassFolder(path, projectRoot, { allowsEmptyRoster: true });
+  const examined = await loadExamChapters(projectRoot, [findTarget(projectRoot, "04")], policy);
+  const pools = examined.flatMap(listPools).map(({ name }) => name);
+  expect(pools).toContain("04.2/phases");
+  // Both of these ask about read repair.
+  expect(pools).not.toContain("04.2/coordinator");
+  expect(pools).not.toContain("04.3/inversion");
+});
+
 test("the fourteen-week course requires a design challenge", async () => {
   const { chapters } = await planDeadlines(projectRoot, "14", "2027-01-11");
   expect(chapters["19b"]).toMatchObject({ requiredStretch: "19.7" });
 });
 
 test.each([
-  ["12", "2027-01-11", '--weeks: expected 10 or 14, got "12"'],
+  ["12", "2027-01-11", '--weeks: expected 6, 10 or 14, got "12"'],
   [undefined, "2027-01-11", "--weeks: expected"],
   ["10", undefined, "--start: expected"],
   ["10", "2027-02-30", "--start: expected"],

@@ -1,10 +1,12 @@
-import { termPlans } from "#book/syllabus/plans.ts";
+import { allPlans, moduleComponents, modulePlan, termPlans } from "#book/syllabus/plans.ts";
 import {
+  buildModule,
   buildSchedule,
   getAssignmentKey,
   getAssignmentWeight,
   readOutlines,
 } from "#book/syllabus/schedule.ts";
+import { joinWords } from "#lib/text";
 import { UsageError } from "#support/usage-error.ts";
 import type { AssignedWork } from "./policy.ts";
 
@@ -14,11 +16,14 @@ import type { AssignedWork } from "./policy.ts";
  */
 export async function planDeadlines(root: string, weeks = "", start = ""): Promise<AssignedWork> {
   const plan = termPlans.get(Number(weeks));
-  if (!plan) throw new UsageError(`--weeks: expected ${[...termPlans.keys()].join(" or ")}, got "${weeks}".`);
+  const lengths = allPlans.map(({ length }) => String(length));
+  if (!plan && Number(weeks) !== modulePlan.length)
+    throw new UsageError(`--weeks: expected ${joinWords(lengths, "or")}, got "${weeks}".`);
   // Parsing alone would turn February 30 into a day in March.
   if (new Date(`${start}T00:00Z`).toJSON()?.slice(0, 10) !== start)
     throw new UsageError(`--start: expected the first day of week 1, such as 2027-01-11, got "${start}".`);
-  const schedule = buildSchedule(plan, await readOutlines(root));
+  const outlines = await readOutlines(root);
+  const schedule = plan ? buildSchedule(plan, outlines) : buildModule(outlines);
   const chapters = Object.fromEntries(
     schedule.flatMap(({ number, assignments }) =>
       assignments.map((assignment) => [
@@ -32,6 +37,7 @@ export async function planDeadlines(root: string, weeks = "", start = ""): Promi
       ]),
     ),
   );
+  if (!plan) return { chapters, shortCourse: true, components: moduleComponents };
   // A test compares these with the table under "Grading" in docs/syllabus.md.
   const components = {
     programming: { weight: 25 },

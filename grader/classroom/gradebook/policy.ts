@@ -3,7 +3,7 @@ import { getColumnKey, listColumnKeys } from "./columns.ts";
 import { answersTo, isInSection, isSameName, type Student, type Submitter } from "./roster.ts";
 
 /** The fields of class.json that say what students do, and how much it counts. */
-export type AssignedWork = Pick<GradingPolicy, "chapters" | "components">;
+export type AssignedWork = Pick<GradingPolicy, "chapters" | "shortCourse" | "components">;
 
 /** The contents of class.json, whose fields are documented in class.schema.json. Times are ISO 8601 with an offset. */
 export interface GradingPolicy {
@@ -13,6 +13,7 @@ export interface GradingPolicy {
   /** The entries by a key such as "11" or "12a" (see columns.ts). */
   readonly chapters: { readonly [key: string]: ChapterPolicy };
   readonly readings?: readonly string[];
+  readonly shortCourse?: boolean;
   readonly late?: {
     readonly percentPerDay: number;
     readonly maxPercent?: number;

@@ -32,8 +32,11 @@ export async function renderReadme(root: string, options: HandoutOptions): Promi
   const { chapters, suites } = options;
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const formatRow = async (slug: string) => {
-    const { title, summary = "" } = await loadRubric(root, slug);
-    return `| ${slug.slice(0, 2)} | [${title}](chapters/${slug}.md) | ${summary} |`;
+    const { title, summary = "", parts } = await loadRubric(root, slug);
+    // A summary describes the whole core, which is more than the short course builds.
+    const assigned = parts.filter(({ part }) => options.assignment?.flat().includes(part));
+    const work = options.shortCourse ? assigned.map((part) => part.title).join("; ") : summary;
+    return `| ${slug.slice(0, 2)} | [${title}](chapters/${slug}.md) | ${work} |`;
   };
   const firstText = `chapters/${chapters[0]}.md`;
   const opener =

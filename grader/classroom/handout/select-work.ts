@@ -69,6 +69,7 @@ export async function selectWork(
     assignedParts,
     assignment: work.sort((a, b) => a.dueMs - b.dueMs).map(({ parts }) => parts),
     readings: chapters.filter(isRead).map((slug) => slug.slice(0, 2)),
+    shortCourse: folder?.policy.shortCourse,
     ...(folder && describeDeadlines(folder.policy, dueParts)),
   };
 }

@@ -20,7 +20,7 @@ const plannedPolicyStep =
 
 const options = {
   weeks: {
-    placeholder: "10 | 14",
+    placeholder: "6 | 10 | 14",
     description: "take the chapters, deadlines and weights from docs/syllabus.md",
   },
   start: { placeholder: "DATE", description: "with --weeks: the first day of week 1, such as 2027-01-11" },

@@ -55,6 +55,9 @@ const possibleReads: QuestionTemplate<Exercise> = {
     return {
       setting:
         "The table shows each replica's row for x, with its version. " +
+        ([...rows.values()].some((row) => row?.value === null)
+          ? "A tombstone is a row that says that x has no value. "
+          : "") +
         `The coordinator k, which isn't a replica, reads x with R = ${r}.`,
       run: formatTable(rows, down),
       question: "The replicas may respond in any order. What can the read return?",

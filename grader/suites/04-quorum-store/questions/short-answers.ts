@@ -14,6 +14,7 @@ const uniqueVersions: ShortAnswerTask = {
 
 const coordinator: ShortAnswerTemplate = {
   name: "04.2/coordinator",
+  alsoNeeds: "04.3",
   points: 4,
   make(draw) {
     const [a, b, c, d, e] = draw.nodes;
