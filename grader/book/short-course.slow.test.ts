@@ -19,14 +19,23 @@ describeInBrowser("the short course", () => {
     return page;
   }
 
-  async function passParts(page: Page, parts: readonly string[]) {
-    await page.evaluate(buildProgressScript({ [parts.at(-1) ?? ""]: 100 }));
-    await page.evaluate(`localStorage["progress/general/latest"] = '"${parts.at(-1)}"'`);
-    await page.reload();
-    await page
-      .locator(".hero .course-total", { hasText: `${parts.length} of 16 parts of the short course` })
-      .waitFor();
+  /** Stores some progress as another tab would, and waits for Continue to move on. Reloading each time would take minutes. */
+  async function advance(page: Page, script: string) {
+    const readHref = () => page.locator("#begin").getAttribute("href");
+    const before = await readHref();
+    await page.evaluate(
+      `${script}; dispatchEvent(new StorageEvent("storage", { key: "progress/results/" }))`,
+    );
+    await expect.poll(readHref).not.toBe(before);
+    // A pass is in doubt until the book has compared it with the saved code.
+    await expect.poll(() => page.locator(".score", { hasText: "?" }).count()).toBe(0);
   }
+
+  const passPart = (page: Page, part: string) =>
+    advance(
+      page,
+      `${buildProgressScript({ [part]: 100 })}; localStorage["progress/general/latest"] = '"${part}"'`,
+    );
 
   test("is what the arrows lead through, in its own wording", async () => {
     const page = await openCover();
@@ -56,20 +65,19 @@ describeInBrowser("the short course", () => {
     const visited = ["01.1"];
     const readings: string[] = [];
     const button = page.locator("#begin");
-    await passParts(page, visited);
+    await passPart(page, "01.1");
     while (!(await button.innerText()).includes("The short course is complete")) {
       const part = /\d\d\.\d+/.exec(await button.innerText())?.[0];
       if (part) {
         visited.push(part);
-        await passParts(page, visited);
+        await passPart(page, part);
         continue;
       }
       const [, chapter, id = "opening"] =
         /([\w-]+)\.html(?:#(.*))?$/.exec((await button.getAttribute("href")) ?? "") ?? [];
       expect(readings).not.toContain(`${chapter}/${id}`);
       readings.push(`${chapter}/${id}`);
-      await page.evaluate(`localStorage["progress/reading/${chapter}/${id}"] = "20"`);
-      await page.reload();
+      await advance(page, `localStorage["progress/reading/${chapter}/${id}"] = "20"`);
     }
     expect(visited).toEqual(shortCourseParts.flat());
     expect(readings.filter((id) => id.endsWith("run-it-for-real"))).toHaveLength(5);

@@ -108,7 +108,7 @@ describeBook("every page", () => {
     // The figure is laid out again after the viewport has been resized.
     const findBottom = `document.querySelector(".opening .figure-card")?.getBoundingClientRect().bottom + scrollY`;
     await expect.poll(() => page.evaluate(findBottom), { timeout: 30_000 }).toBeLessThanOrEqual(height);
-    const text = await page.locator(".opening ~ p").first().boundingBox();
+    const text = await page.locator(".opening ~ p:visible").first().boundingBox();
     expect.soft(text?.y, `the top of the text at ${width}×${height}`).toBeLessThan(height - 16);
   }
 
