@@ -151,7 +151,7 @@ test("progress, the next step and the comparison follow the chosen path and the 
     readFileSync(join(root, "solutions/90-counter/add.ts"), "utf8").replace("a + b", "b + a"),
   );
   expect(await read("grade", "90")).toMatch(
-    /(\d+) of \1 core points.*1 of 1 part of the main path.*compare 90\.1 Full marks in the core.*“Sums” and “Recap”.*summary\.md/,
+    /(\d+) of \1 required points.*1 of 1 part of the main path.*compare 90\.1 Full marks in the core.*“Sums” and “Recap”.*summary\.md/,
   );
   expect((await run(root, "grade")).status).toBe(0);
   expect((await run(root, "grade", "90.2")).status).toBe(1);

@@ -1,4 +1,4 @@
-import { allParts } from "./course-path.ts";
+import { allParts, buildPath } from "./course-path.ts";
 import { enableGlossaryPopups } from "./glossary-popups.ts";
 import { enableOfflineUse } from "./offline.ts";
 import { openEditor, restoreEditor } from "./open-editor.ts";
@@ -75,10 +75,12 @@ addEventListener("storage", ({ key }) => /^(work|progress\/results)\//.test(key 
 addEventListener("pageshow", ({ persisted }) => persisted && recheckProgress());
 for (const input of document.querySelectorAll<HTMLInputElement>(".path-choice input"))
   input.addEventListener("change", () => updateProgress({ type: "path-chosen", choice: input.value }));
-for (const link of document.querySelectorAll<HTMLElement>("a[data-path]"))
-  link.addEventListener("click", () =>
-    updateProgress({ type: "path-chosen", choice: link.dataset.path ?? "" }),
-  );
+for (const link of document.querySelectorAll<HTMLElement>("a[data-path]")) {
+  const choice = link.dataset.path ?? "";
+  // In a handout, the path is the assignment.
+  if (buildPath().kind === "assignment") link.replaceWith(`${link.textContent} in the full workbook`);
+  else link.addEventListener("click", () => updateProgress({ type: "path-chosen", choice }));
+}
 // Reading online must work even if the cache doesn't.
 const offlineSetup = enableOfflineUse().catch(console.warn);
 

@@ -17,7 +17,9 @@ export function listSearchEntries(name: string, page: ParsedPage): object[] {
     const shown: Token[] = [];
     const folded: Token[] = [];
     let body = shown;
-    for (const token of tokens.slice(3)) {
+    for (const [i, token] of [...tokens.entries()].slice(3)) {
+      // Most readers can't see these notes, so a result that quoted one would lead nowhere.
+      if (tokens[i - 1]?.attrGet("class") === "short-course") continue;
       if (token.type === "explanation_open") body = folded;
       if (token.type === "explanation_close") body = shown;
       body.push(...(getNotes(token).searchable ?? [token]));

@@ -199,12 +199,11 @@ export class LearningPath<Part extends PathPart> {
   skipsReading(chapter: string, heading: string): boolean {
     if (this.isShortCourse) return shortCourseOmissions[chapter]?.includes(heading) ?? false;
     if (this.kind !== "custom") return false;
-    // Someone who has picked single parts reads only as far as the first part that they left out.
+    // For someone who has picked single parts, a reading goes with the part before it.
     const sections = this.findCore(chapter)?.sections ?? [];
-    const gap = sections.findIndex((section) => "part" in section && !this.includes(section.part));
-    return (
-      gap >= 0 && sections.slice(gap).some((section) => "heading" in section && section.heading === heading)
-    );
+    const index = sections.findIndex((section) => "heading" in section && section.heading === heading);
+    const before = sections.slice(0, Math.max(0, index)).findLast((section) => "part" in section);
+    return before !== undefined && "part" in before && !this.includes(before.part);
   }
 
   /** Lists the headings of the path's readings in the chapter with this number, without its recap. */

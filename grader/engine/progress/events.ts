@@ -115,7 +115,7 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
       break;
     case "imported":
       merge(draft, event.progress, event.currentParts);
-      if (event.progress.general.choice) choosePath(draft, event.progress.general.choice, timeMs, nowMs);
+      importChoice(draft, event.progress, nowMs);
       break;
     case "notice-added":
       if (!general.notice?.includes(event.notice))
@@ -166,6 +166,11 @@ function addStepEvent(
     patch(places, part, { editedStep: step, timeMs });
     if (!hasNewerWork(draft, general.latest, timeMs, nowMs)) general.latest = part;
   }
+}
+
+/** The choice keeps its own time, by which `findPlaceOnPath` tells whether work off the path came after it. */
+function importChoice(draft: ProgressRecord, { general }: ProgressRecord, nowMs: number): void {
+  if (general.choice) choosePath(draft, general.choice, general.choiceTimeMs ?? 0, nowMs);
 }
 
 function choosePath({ general }: ProgressRecord, choice: PathChoice, timeMs: number, nowMs: number): void {

@@ -128,7 +128,7 @@ function formatCoreTotals({ parts }: ChapterVerdict, { isOptional }: TerminalCon
       maxPoints: sum(group.map(({ maxPoints }) => maxPoints)),
     });
   const started = optional.filter(({ status }) => status !== "not-started");
-  return `${format(core)} core points${started.length > 0 ? `, and ${format(started)} optional points` : ""}`;
+  return `${format(core)} required points${started.length > 0 ? `, and ${format(started)} optional points` : ""}`;
 }
 
 /** Formats a chapter's score, such as "6 of 10 points". Stretch points are listed separately. */
