@@ -39,7 +39,7 @@ test("packs the changed and added files, and names those that aren't graded", as
   expect(String(await files[0]?.read())).toBe(add);
   expect(hasErrors).toBe(false);
   expect(lines.join("\n")).toMatch(
-    /old\.ts \(1 line\)\nNot started.*counter\.ts\.\nFor grading: Ignored .*old\.ts.*\nLeft out .*counter \(1\)\.ts/,
+    /old\.ts \(1 line\)\nMissing.*: 90\.2[^\n]*\nFor grading: Ignored .*old\.ts.*\nLeft out .*counter \(1\)\.ts/,
   );
 });
 
@@ -72,6 +72,20 @@ test.each([
     expect([hasErrors, existsSync(archive)]).toEqual([false, true]);
   },
 );
+
+test.each([
+  ["2027-02-01T12:00:00Z", []],
+  ["2027-02-02T12:00:00Z", ["Missing or unfinished, since a todo is left: 90.2."]],
+])("at %s, it names only the missing parts that are due", async (now, expected) => {
+  const deadlines = [
+    { parts: ["90.1"], due: "2027-02-01T23:59:00Z", text: "Feb 1" },
+    { parts: ["90.2"], due: "2027-02-08T23:59:00Z", text: "Feb 8" },
+  ];
+  writeFiles(root, { "grader/suites/path.json": JSON.stringify({ deadlines }) });
+  writeFiles(folder, { "add.ts": "export const add = 1;" });
+  const { lines } = await packChapters(root, ["90-counter"], new Date(now));
+  expect(lines.filter((line) => line.startsWith("Missing"))).toEqual(expected);
+});
 
 test("a chapter that isn't started doesn't keep the week's other work from being packed", async () => {
   for (const parent of ["exercises", "grader/suites"])

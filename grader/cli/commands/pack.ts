@@ -13,11 +13,10 @@ import {
 import { addLayers } from "#engine/compiler/add-layers.ts";
 import { compileFiles } from "#engine/compiler/compile-files.ts";
 import { readSubmissionSource } from "#engine/compiler/compile-folder.ts";
-import { listTodoParts } from "#engine/compiler/find-todos.ts";
 import { rejectUnparsable } from "#engine/compiler/parser-trial.ts";
 import type { SubmissionSource } from "#engine/compiler/submission.ts";
 import { findTarget } from "#engine/compiler/targets.ts";
-import { readAssignment, readSubmissionStubs } from "#engine/course/chapters.ts";
+import { loadPartOutlines, readAssignment, readSubmissionStubs } from "#engine/course/chapters.ts";
 import { listLayerSlugs, selectLayerFiles, toExercisePath } from "#engine/course/layers.ts";
 import { formatPartRange, getChapterNumber, listChapterDeadlines } from "#engine/course/learning-path.ts";
 import { chaptersRoot, exercisePath, folders } from "#engine/course/paths.ts";
@@ -81,15 +80,20 @@ export async function packChapters(
   const errors: string[] = [];
   const notices: string[] = [];
   const untouched: string[] = [];
+  const unwritten: string[] = [];
   for (const slug of slugs) {
     const work = works.find(({ chapter }) => chapter === slug);
     if (work?.problem) throw new UsageError(`No archive was written. ${work.problem}`);
-    if (!work || Object.keys(work.files).length === 0) {
+    const files = work?.files ?? {};
+    for (const [name, text] of Object.entries(files)) packed.set(toExercisePath(slug, name), text);
+    const compiled = compileFiles(rejectUnparsable(toPackedSource(root, { chapter: slug, files })));
+    unwritten.push(
+      ...compiled.todos.flatMap(({ part }) => (slug.startsWith(getChapterNumber(part)) ? part : [])),
+    );
+    if (Object.keys(files).length === 0) {
       untouched.push(toExercisePath(slug, ""));
       continue;
     }
-    for (const [name, text] of Object.entries(work.files)) packed.set(toExercisePath(slug, name), text);
-    const compiled = compileFiles(rejectUnparsable(toPackedSource(root, work)));
     errors.push(...compiled.files.flatMap(({ error }) => error ?? []));
     notices.push(...formatLayerNotices(compiled));
   }
@@ -102,17 +106,13 @@ export async function packChapters(
   const progress = selectScores(readProgress(root), included);
   const path = join(root, `submission-${slugs.map((slug) => slug.slice(0, 2)).join("-")}.zip`);
   writeFileAtomic(path, Buffer.from(packWork({ files: packed, progress })));
-  const stubs = works.flatMap(({ chapter, files }) =>
-    Object.entries(catalog.stubs[chapter] ?? {}).flatMap(([name, stub]) =>
-      name in files || listTodoParts(stub).length === 0 ? [] : name,
-    ),
-  );
+  const missing = await selectDueParts(root, [...new Set(unwritten)].sort(), now);
   const lines = [
     `Packed ${pluralize(packed.size, "file")} into ${displayPath(path)}:`,
     ...[...packed].map(
       ([name, text]) => `  ${name} (${pluralize(text.trimEnd().split("\n").length, "line")})`,
     ),
-    ...(stubs.length > 0 ? [`Not started, and so not included: ${stubs.join(", ")}.`] : []),
+    ...(missing.length > 0 ? [`Missing or unfinished, since a todo is left: ${missing.join(", ")}.`] : []),
     ...new Set(notes.map(({ text }) => `For grading: ${text}`)),
     ...skipped,
     ...notices,
@@ -126,6 +126,20 @@ export async function packChapters(
     ...describeDeadlines(root, slugs, now),
   ];
   return { lines, hasErrors: errors.length > 0 };
+}
+
+/** Keeps the parts that are due: in a class, by their chapter's next deadline, and otherwise all but the stretch parts. */
+async function selectDueParts(root: string, parts: readonly string[], now: Date): Promise<string[]> {
+  const assignment = readAssignment(root);
+  const outlines = await loadPartOutlines(root);
+  return parts.filter((part) => {
+    const deadlines = listChapterDeadlines(assignment, part);
+    if (deadlines.length === 0) return !outlines.find((outline) => outline.part === part)?.isStretch;
+    const next = deadlines.findIndex(({ due }) => getDeadlineEndMs(due) >= now.getTime());
+    return deadlines
+      .slice(0, next < 0 ? undefined : next + 1)
+      .some((deadline) => deadline.parts.includes(part));
+  });
 }
 
 /** Adds the learner's tests, notes and unused helpers to `packed`, and returns a sentence for each file that it leaves out. */
@@ -185,7 +199,10 @@ function listExerciseFiles(root: string, slug: string): UploadedFile[] {
 }
 
 /** Returns the packed files on top of the stubs, as class grading compiles them. */
-function toPackedSource(root: string, { chapter, files }: SelectedWork): SubmissionSource {
+function toPackedSource(
+  root: string,
+  { chapter, files }: Pick<SelectedWork, "chapter" | "files">,
+): SubmissionSource {
   const texts = { ...readSubmissionStubs(root, chapter), ...files };
   const read = (layer?: string) =>
     Object.entries(selectLayerFiles(texts, layer))

@@ -29,10 +29,10 @@ beforeEach(() => {
       });
 });
 
-async function transfer(): Promise<string> {
+async function transfer(confirm?: (question: string) => Promise<boolean>): Promise<string> {
   const now = new Date();
   packEverything(source, now);
-  return (await unpackArchive(target, join(source, formatArchiveName(now)))).join("\n");
+  return (await unpackArchive(target, join(source, formatArchiveName(now)), confirm)).join("\n");
 }
 
 function zip(files: { [path: string]: string }): Buffer {
@@ -98,6 +98,47 @@ test("a score for other code doesn't displace a tick", async () => {
   await recordPass(target);
   await transfer();
   expect(listCheckedScores(target).map(getPartState)).toEqual(["passed"]);
+});
+
+const passing = "export const add = (a: number, b: number) => a + b;";
+const notes = "exercises/90-counter/notes.md";
+const failing = "export const add = (a: number, b: number) => a - b;";
+
+/** Gives the target code that passes, and the source code that failed some time before or after that. */
+async function diverge(laterMs: number): Promise<void> {
+  writeFiles(target, { [add]: passing });
+  await recordPass(target);
+  writeFiles(source, { [add]: failing, [notes]: "Only there." });
+  const code = fingerprintPart(readLearnerCode(source, "90-counter"), "90.1", ["add.ts"]);
+  const summaries = [{ part: "90.1", status: "failed" as const, points: 0, code }];
+  await updateProgress(source, { type: "graded", summaries, timeMs: Date.now() + laterMs });
+}
+
+test("without a terminal, code that passes is kept with its tick, and the rest is unpacked", async () => {
+  await diverge(-60_000);
+  expect(await transfer()).toContain(`Kept ${add}. Your code passes 90.1`);
+  expect([read(add), read(notes)]).toEqual([passing, "Only there."]);
+  expect(listCheckedScores(target).map(getPartState)).toEqual(["passed"]);
+});
+
+test.each([
+  [true, failing],
+  [false, passing],
+])(
+  "an older version that fails replaces code that passes only if the learner says so: %s",
+  async (answer, expected) => {
+    await diverge(-60_000);
+    const questions: string[] = [];
+    await transfer(async (question) => questions.push(question) > 0 && answer);
+    expect(questions).toEqual([expect.stringMatching(/passes 90\.1.*Replace .*add\.ts/)]);
+    expect(read(add)).toBe(expected);
+  },
+);
+
+test("newer work replaces code that passes, even if it fails", async () => {
+  await diverge(60_000);
+  await transfer();
+  expect(read(add)).toBe(failing);
 });
 
 test("takes only the valid entries of hostile progress, and none of its messages", async () => {

@@ -1,14 +1,19 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, posix, resolve } from "node:path";
+import { createInterface } from "node:readline";
+import { detectCodeChange } from "#engine/compiler/part-code.ts";
 import { replaceFiles } from "#engine/course/backups/backup-store.ts";
 import { listChapters } from "#engine/course/chapters.ts";
+import { listLayerSlugs, toExercisePath } from "#engine/course/layers.ts";
+import { getChapterNumber } from "#engine/course/learning-path.ts";
 import { listFiles } from "#engine/course/list-files.ts";
 import { chaptersRoot, folders } from "#engine/course/paths.ts";
 import { describeNameClash, unpackWork } from "#engine/course/work-archive.ts";
-import { listCheckedScores } from "#engine/progress/learner-progress.ts";
+import { listCheckedScores, readLearnerCode } from "#engine/progress/learner-progress.ts";
+import { type CheckedScore, getPartState } from "#engine/progress/part-state.ts";
 import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
-import { planProgressImport } from "#engine/progress/transfer.ts";
-import { pluralize } from "#lib/text";
+import { parseArchivedProgress, planProgressImport } from "#engine/progress/transfer.ts";
+import { joinWords, pluralize } from "#lib/text";
 import { displayPath, isFolder } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
@@ -23,12 +28,31 @@ export async function command(args: string[]): Promise<number> {
     throw new UsageError(
       "Specify an archive from the book's export or from npm run pack: npm run unpack work.zip",
     );
-  for (const line of wrapOutput(await unpackArchive(chaptersRoot, resolve(archive)))) console.log(line);
+  const hasTerminal = process.stdin.isTTY && process.stdout.isTTY;
+  const lines = await unpackArchive(chaptersRoot, resolve(archive), hasTerminal ? askInTerminal : undefined);
+  for (const line of wrapOutput(lines)) console.log(line);
   return 0;
 }
 
-/** Writes an archive's files after backing up those that they replace, and returns the lines to print. It deletes nothing. */
-export async function unpackArchive(root: string, archivePath: string): Promise<string[]> {
+/** Returns whether the learner answers yes. The end of the input counts as no. */
+async function askInTerminal(question: string): Promise<boolean> {
+  process.stdout.write(`${wrapOutput([`${question} [y/N]`]).join("\n")} `);
+  const input = createInterface({ input: process.stdin });
+  const { value = "" } = await input[Symbol.asyncIterator]().next();
+  input.close();
+  return /^y(es)?$/i.test(value.trim());
+}
+
+/**
+ * Writes an archive's files after backing up those that they replace, and returns the lines to print. It deletes nothing.
+ *
+ * @param confirm Asks whether to replace code that passes with a version that isn't known to. Without it, that code is kept.
+ */
+export async function unpackArchive(
+  root: string,
+  archivePath: string,
+  confirm?: (question: string) => Promise<boolean>,
+): Promise<string[]> {
   const name = displayPath(archivePath);
   if (!statSync(archivePath, { throwIfNoEntry: false })?.isFile())
     throw new UsageError(
@@ -45,6 +69,14 @@ export async function unpackArchive(root: string, archivePath: string): Promise<
   const changes = new Map(
     [...files].filter(([path, text]) => text !== read(path) && !isUntouchedStub(root, path, text)),
   );
+  const kept: string[] = [];
+  for (const { paths, parts } of findPassingCode(root, changes, progress ?? {})) {
+    const risk = `Your code passes ${joinWords(parts)}, but the archive's version hasn't passed, and isn't known to be newer.`;
+    if (await confirm?.(`${risk} Replace ${joinWords(paths)} anyway?`)) continue;
+    for (const path of paths) changes.delete(path);
+    const advice = "To take it anyway, repeat this command in a terminal, which asks you.";
+    kept.push(`Kept ${joinWords(paths)}.${confirm ? "" : ` ${risk} ${advice}`}`);
+  }
   const replaced = [...changes.keys()].filter((path) => {
     const text = read(path);
     return text !== undefined && !isUntouchedStub(root, path, text);
@@ -64,12 +96,64 @@ export async function unpackArchive(root: string, archivePath: string): Promise<
     ...(replaced.length > 0
       ? [`Your files as they were are in ${displayPath(join(root, backupFolder))}.`]
       : []),
+    ...kept,
     ...skipped,
     ...notes,
     ...(changes.size > 0
       ? ["The terminal runs this code with your privileges, so if it isn't yours, read it first."]
       : []),
   ];
+}
+
+/** Files that parts with a tick depend on. They work together, so they are kept or replaced together. */
+interface PassingCode {
+  readonly paths: readonly string[];
+  readonly parts: readonly string[];
+}
+
+/** Returns the changes that would cost a part its tick, unless the archive's own result for it passes or is newer. */
+function findPassingCode(
+  root: string,
+  changes: ReadonlyMap<string, string>,
+  archived: unknown,
+): PassingCode[] {
+  const { results } = parseArchivedProgress(archived).progress;
+  const atRisk = listCheckedScores(root).filter((own) => {
+    const theirs = results[own.part];
+    const isNewer = (theirs?.timeMs ?? 0) > (own.timeMs ?? 0);
+    return getPartState(own) === "passed" && theirs?.status !== "passed" && !isNewer;
+  });
+  let groups: PassingCode[] = [];
+  for (const { part, paths } of listChapters(root).flatMap((slug) =>
+    listAffectedParts(root, slug, changes, atRisk),
+  )) {
+    const related = groups.filter((group) => group.paths.some((path) => paths.includes(path)));
+    const merged = {
+      paths: [...new Set([...related.flatMap((group) => group.paths), ...paths])],
+      parts: [...related.flatMap((group) => group.parts), part].sort(),
+    };
+    groups = [...groups.filter((group) => !related.includes(group)), merged];
+  }
+  return groups;
+}
+
+/** Returns the parts of a chapter whose code would change, each with the files that change it. A file may also hold other parts. */
+function listAffectedParts(
+  root: string,
+  slug: string,
+  changes: ReadonlyMap<string, string>,
+  scores: readonly CheckedScore[],
+): { part: string; paths: string[] }[] {
+  const own = scores.filter(({ part }) => slug.startsWith(getChapterNumber(part)));
+  if (own.length === 0) return [];
+  const homes = [slug, ...listLayerSlugs(slug)].map((chapter) => toExercisePath(chapter, ""));
+  const trials = [...changes]
+    .filter(([path]) => homes.some((home) => path.startsWith(home)))
+    .map(([path, text]) => ({ path, code: readLearnerCode(root, slug, new Map([[path, text]])) }));
+  return own.flatMap(({ part, code: graded }) => {
+    const paths = trials.filter(({ code }) => detectCodeChange(code, part, graded)).map(({ path }) => path);
+    return paths.length > 0 ? { part, paths } : [];
+  });
 }
 
 /** Throws if a file and a folder would need the same name, which would stop the unpacking halfway. */

@@ -12,7 +12,7 @@ import {
   readPathDefinition,
   readPristineStubs,
 } from "../course/chapters.ts";
-import { getChapterImports, listLayerSlugs, toLayerFiles } from "../course/layers.ts";
+import { getChapterImports, listLayerSlugs, toExercisePath, toLayerFiles } from "../course/layers.ts";
 import { getChapterNumber, isOptionalPart, LearningPath, type PartState } from "../course/learning-path.ts";
 import { exercisePath, statePath } from "../course/paths.ts";
 import { type CheckedScore, getPartState } from "./part-state.ts";
@@ -25,15 +25,23 @@ export function createOptionalCheck(root: string): (part: string) => boolean {
   return (part) => isOptionalPart(part, definition, choice);
 }
 
-/** Reads a chapter's code as it is now in exercises/, with that of its layers. */
-export function readLearnerCode(root: string, slug: string): ChapterCode {
+/**
+ * Reads a chapter's code as it is now in exercises/, with that of its layers.
+ *
+ * @param replacements Texts to take in place of some files, by a path such as "exercises/NN-slug/ring.ts".
+ */
+export function readLearnerCode(
+  root: string,
+  slug: string,
+  replacements: ReadonlyMap<string, string> = new Map(),
+): ChapterCode {
   const read = (chapter: string) =>
     Object.fromEntries(
-      // A file that would crash the parser counts as one with a syntax error.
-      readFiles([exercisePath(root, chapter)]).map(({ file, text }) => [
-        file,
-        isSafeToParse(text) ? text : "(",
-      ]),
+      readFiles([exercisePath(root, chapter)]).map(({ file, text: current }) => {
+        const text = replacements.get(toExercisePath(chapter, file)) ?? current;
+        // A file that would crash the parser counts as one with a syntax error.
+        return [file, isSafeToParse(text) ? text : "("];
+      }),
     );
   const layers = listLayerSlugs(slug).map((layer) => toLayerFiles(layer, read(layer)));
   return new ChapterCode(Object.assign(read(slug), ...layers), readPristineStubs(root, slug), slug);

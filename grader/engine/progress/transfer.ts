@@ -24,6 +24,11 @@ export function selectScores(
   return { results: Object.fromEntries(scores) };
 }
 
+/** Returns the valid entries of the progress in an archive from any release, and whether any others were left out. */
+export function parseArchivedProgress(archived: unknown): { progress: ProgressRecord; isDamaged: boolean } {
+  return "scores" in Object(archived) ? convertOldProgress(archived) : parseProgress(archived);
+}
+
 /**
  * Validates the progress in an archive that anyone may have made. Returns the event that merges it, and a sentence for
  * whatever is left out.
@@ -35,8 +40,7 @@ export function planProgressImport(
   own: ProgressRecord,
   scores: readonly CheckedScore[],
 ): { event: LearnerEvent; notes: string[] } {
-  const { progress, isDamaged } =
-    "scores" in Object(archived) ? convertOldProgress(archived) : parseProgress(archived);
+  const { progress, isDamaged } = parseArchivedProgress(archived);
   if (JSON.stringify(progress).length > maxImportLength)
     return {
       ...planProgressImport({}, own, scores),
