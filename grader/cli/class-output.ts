@@ -1,9 +1,9 @@
-/* What `class grade` and `class merge` print. */
+/* What `class grade`, `class undo` and `class merge` print. */
 
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { listWarnings, updateGradebook } from "#classroom/gradebook/build-gradebook.ts";
+import { updateGradebook } from "#classroom/gradebook/build-gradebook.ts";
 import { type ClassFolder, classFiles } from "#classroom/gradebook/class-folder.ts";
 import {
   formatChange,
@@ -13,6 +13,7 @@ import {
   listProblems,
 } from "#classroom/gradebook/format-marks.ts";
 import type { Submitter } from "#classroom/gradebook/roster.ts";
+import { listWarnings } from "#classroom/gradebook/warnings.ts";
 import { type BatchProgress, describeOutdatedResults } from "#classroom/grading/batch.ts";
 import { explainOmittedRows } from "#classroom/reports/csv-exports.ts";
 import { replacedColumnsFile } from "#classroom/reports/replaced-columns.ts";
@@ -59,10 +60,14 @@ export async function publishMarks(
   chapters: readonly string[],
   includes: (submitter: Submitter) => boolean = () => true,
 ): Promise<number> {
-  const { gradebook, changes } = await updateGradebook(folder);
+  const { gradebook, changes: all } = await updateGradebook(folder);
+  // The table has the marks of a new column.
+  const changes = all.filter(({ isFirstExport }) => !isFirstExport);
   const shown = {
     ...gradebook,
-    rows: gradebook.rows.filter(({ marks }) => marks.some(({ submitter }) => includes(submitter))),
+    rows: gradebook.rows.filter(
+      ({ marks }) => marks.length === 0 || marks.some(({ submitter }) => includes(submitter)),
+    ),
   };
   const problems = listProblems(shown, chapters);
   const warnings = listWarnings(gradebook);
@@ -82,7 +87,7 @@ export async function publishMarks(
   );
   const { classPage, replacedColumns } = writeReports(gradebook);
   if (replacedColumns.length > 0)
-    printSection("Each deadline has one column, so these earlier columns are no longer exported:", [
+    printSection("Each assignment has one column, so these earlier columns are no longer exported:", [
       ...replacedColumns.map((title) => `  ${title}`),
       "If you imported them, remove them from Canvas or Moodle and import the new files, so that nothing counts twice.",
       "Don't delete an assignment that holds students' uploads. Clear its grades instead.",
@@ -93,25 +98,35 @@ export async function publishMarks(
 }
 
 /**
- * Prints how `grade` would change the marks, and returns the exit status. It works on a temporary copy of the store, so
+ * Prints how `change` would alter the exported marks, and returns the exit status. It works on a temporary copy of the store, so
  * that a preview takes exactly the steps of a real run.
  */
 export async function previewMarks(
   folder: ClassFolder,
   chapters: readonly string[],
-  grade: (copy: ClassFolder) => Promise<void>,
+  change: (copy: ClassFolder) => Promise<void> | void,
 ): Promise<number> {
   const copy = { ...folder, path: mkdtempSync(join(tmpdir(), "workbook-preview-")) };
+  const removeCopy = () => rmSync(copy.path, { recursive: true, force: true });
   // This also runs if the command is interrupted.
-  process.once("exit", () => rmSync(copy.path, { recursive: true, force: true }));
+  process.once("exit", removeCopy);
   const release = onTerminationSignal(() => {});
-  cpSync(join(folder.path, classFiles.store), join(copy.path, classFiles.store), {
-    recursive: true,
-    // The traces are most of the store, and affect no mark.
-    filter: (path) => !path.endsWith("explanations.json.gz"),
-  });
-  await grade(copy).finally(release);
+  // In a folder from release 2.0 or 2.1, the files for Canvas are the only record of what was exported.
+  for (const name of [classFiles.store, join(classFiles.reports, "canvas")])
+    if (existsSync(join(folder.path, name)))
+      cpSync(join(folder.path, name), join(copy.path, name), {
+        recursive: true,
+        // The traces are most of the store, and affect no mark.
+        filter: (path) => !path.endsWith("explanations.json.gz"),
+      });
+  try {
+    await change(copy);
+  } finally {
+    release();
+  }
   const { gradebook, changes } = await updateGradebook(copy);
+  process.off("exit", removeCopy);
+  removeCopy();
   const problems = listProblems(gradebook, chapters);
   console.log(
     changes.length === 0 ? "No mark would change." : `${pluralize(changes.length, "mark")} would change:`,

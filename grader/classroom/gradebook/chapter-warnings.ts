@@ -1,8 +1,8 @@
 import { joinWords } from "#lib/text";
+import { findAssignment } from "./assignments.ts";
 import { toLocalTime } from "./class-time.ts";
 import { getColumnKey } from "./columns.ts";
 import { listMismatches } from "./compare-platform.ts";
-import { findDeadline } from "./deadlines.ts";
 import type { ChapterMark, Gradebook, GradebookChapter } from "./gradebook.ts";
 import { getClosingTimeMs } from "./policy.ts";
 import { GradebookStore } from "./store.ts";
@@ -23,7 +23,7 @@ const describeSubject = (slug: string, submitter?: string) =>
   `${submitter === undefined ? "Chapter" : `${submitter}, chapter`} ${getColumnKey(slug)}`;
 
 function checkPlatform(
-  { folder, deadlines }: Gradebook,
+  { folder, assignments }: Gradebook,
   chapter: GradebookChapter,
   marks: readonly ChapterMark[],
 ) {
@@ -33,7 +33,7 @@ function checkPlatform(
     chapter.intake.some(({ entry, submitter }) => entry !== "" && submitter === name) ||
     store.readReceipt(chapter.slug, name) !== undefined ||
     marks.some(({ submitter, override }) => submitter.name === name && override);
-  const deadline = findDeadline(deadlines, chapter.slug);
+  const deadline = findAssignment(assignments, chapter.slug);
   return listMismatches(folder, { slug: chapter.slug, deadline, hasWork }).map(
     ({ submitter, text }) => `${describeSubject(chapter.slug, submitter)}: ${text}`,
   );

@@ -12,7 +12,7 @@ import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { isTimeZone } from "./class-time.ts";
 import { getChapterSlug, getColumnKey, isInstallment, listColumnKeys } from "./columns.ts";
-import { addGroups, listGrantedExtensions, mergeFacts, type PlatformFacts } from "./platform-facts.ts";
+import { addGroups, collectFacts, listGrantedExtensions, type PlatformFacts } from "./platform-facts.ts";
 import { type AssignedWork, type GradingPolicy, listScoreColumns } from "./policy.ts";
 import { parsePolicy, policySchemaPath } from "./read-policy.ts";
 import { parseRoster } from "./read-roster.ts";
@@ -63,6 +63,8 @@ export const classFlag = {
 export interface ClassFolderOptions {
   /** Facts that aren't in the store yet, by column. */
   readonly newFacts?: ReadonlyMap<string, PlatformFacts>;
+  /** The number of an intake to leave out, because it is about to be taken back. */
+  readonly withoutIntake?: number;
   readonly allowsEmptyRoster?: boolean;
 }
 
@@ -74,7 +76,7 @@ export interface ClassFolderOptions {
 export function readClassFolder(
   folder: string | undefined,
   root: string,
-  { newFacts, allowsEmptyRoster }: ClassFolderOptions = {},
+  { newFacts, withoutIntake, allowsEmptyRoster }: ClassFolderOptions = {},
 ): ClassFolder {
   if (!folder)
     throw new UsageError(
@@ -102,16 +104,20 @@ export function readClassFolder(
       `Nothing was changed, because ${displayPath(path) || "this class"} has marks from release 1.3 or earlier, ` +
         "and parts have been renumbered since. Finish its term with the release that graded it.",
     );
-  const platformFacts = new Map(
-    [...store.listColumns(), ...(newFacts?.keys() ?? [])].sort().flatMap((column) => {
-      const facts = mergeFacts(store.readPlatformFacts(column), newFacts?.get(column));
-      return facts && slugs.includes(getChapterSlug(column)) ? [[column, facts] as const] : [];
-    }),
-  );
+  const intakes = store.listIntakes().filter(({ number }) => number !== withoutIntake);
+  const stated = collectFacts([
+    ...intakes.map((intake) => intake.platformFacts),
+    Object.fromEntries(newFacts ?? []),
+  ]);
+  const platformFacts = new Map([...stated].filter(([column]) => slugs.includes(getChapterSlug(column))));
   const roster = addGroups(listed, platformFacts);
   const written = parsePolicy(...policyFile, roster, slugs);
   assertCurrentNumbers(written, policyFile[1]);
-  assertSameSplit(store, written, policyFile[1]);
+  assertSameSplit(
+    intakes.flatMap(({ columns }) => columns),
+    written,
+    policyFile[1],
+  );
   const extensions = [...(written.extensions ?? []), ...listGrantedExtensions(roster, platformFacts)];
   const secret = parseSecret(...read(classFiles.secret));
   const chapters = slugs.filter((slug) => listColumnKeys(written, slug).length > 0);
@@ -121,13 +127,13 @@ export function readClassFolder(
 }
 
 /** Splitting or joining a collected chapter would hide its marks, and count its undated work as on time for other deadlines. */
-function assertSameSplit(store: GradebookStore, policy: GradingPolicy, path: string): void {
-  for (const column of store.listColumns().filter((name) => store.hasChapter(name))) {
+function assertSameSplit(collected: readonly string[], policy: GradingPolicy, path: string): void {
+  for (const column of new Set(collected)) {
     const keys = listColumnKeys(policy, column);
     if (keys.some((key) => isInstallment(key) !== isInstallment(column)))
       throw new UsageError(
         `${path}: work was collected as ${getColumnKey(column)}, so the chapter can't become ${joinWords(keys)}. ` +
-          `Undo the edit. To start the chapter over instead, move its folders out of ${classFiles.store}/, and grade its exports again.`,
+          "Undo the edit. To start the chapter over, first take back its intakes with `npm run class undo`.",
       );
   }
 }

@@ -6,6 +6,7 @@
  */
 import { joinWords } from "#lib/text";
 import { UsageError } from "#support/usage-error.ts";
+import { listSubmitters, type Roster } from "./roster.ts";
 
 /** The part of class.json that names the columns. */
 interface ColumnSource {
@@ -31,6 +32,26 @@ export function listColumnKeys({ chapters }: ColumnSource, chapter: string): str
 /** Lists the columns of the chapters with these slugs. */
 export function listChapterColumns(policy: ColumnSource, slugs: readonly string[]): string[] {
   return slugs.flatMap((slug) => listColumnKeys(policy, slug).map((key) => key + slug.slice(2)));
+}
+
+/** The settings that decide which chapters belong together. */
+export interface AssignmentSource {
+  readonly policy: { readonly chapters: { readonly [key: string]: { readonly due?: string } } };
+  readonly roster: Roster;
+}
+
+/**
+ * Returns the keys of each assignment's chapters, such as ["11", "12a"]. They go by the class's own deadline, whatever anyone's
+ * extensions. A chapter without a deadline stands alone, and chapters with different teams can't share an upload.
+ */
+export function listAssignmentKeys({ policy, roster }: AssignmentSource): string[][] {
+  const groups = new Map<string, string[]>();
+  for (const key of Object.keys(policy.chapters).sort()) {
+    const due = policy.chapters[key]?.due;
+    const id = due === undefined ? key : JSON.stringify([Date.parse(due), listSubmitters(roster, key)]);
+    groups.set(id, [...(groups.get(id) ?? []), key]);
+  }
+  return [...groups.values()];
 }
 
 /**

@@ -43,8 +43,12 @@ function compare(
   });
   const { moodle, canvas } = readTimes(
     {
-      ...{ root: projectRoot, exports: [], chapters: [slug], roster: { students: [], dropped: [] } },
-      ...{ timesFile: join(path, "times"), timeZone: zone || undefined },
+      root: projectRoot,
+      exports: [],
+      chapters: [slug],
+      roster: { students: [], dropped: [] },
+      timesFile: join(path, "times"),
+      timeZone: zone || undefined,
     },
     [],
   );

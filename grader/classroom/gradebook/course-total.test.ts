@@ -5,12 +5,11 @@ import { beforeEach, expect, test } from "vitest";
 import { createTestFolder } from "#support/test-folder.ts";
 import { writeFiles } from "../intake/test-exports.ts";
 import { writeReports } from "../reports/write-reports.ts";
-import { listWarnings } from "./build-gradebook.ts";
 import { computeCourseTotal } from "./course-total.ts";
 import { formatChange, formatMarksTable, listAwaitedMarks, listProblems } from "./format-marks.ts";
 import { getClosingTimeMs } from "./policy.ts";
-import { GradebookStore } from "./store.ts";
-import { afterDue, due, first, openTestClass, policy, second } from "./test-class.ts";
+import { addTestIntake, afterDue, due, first, openTestClass, policy, second } from "./test-class.ts";
+import { listWarnings } from "./warnings.ts";
 
 const path = createTestFolder();
 const { submit, update, readReport, readColumn } = openTestClass(path);
@@ -27,10 +26,10 @@ test("every report agrees with the totals that were computed by hand", async () 
   const { gradebook } = await update({ excused }, scores);
   // Ada has 40 × 62/80 + 20 × 16.5/20 + 40 × 40/50, Bob (40 × 10/20 + 20 × 16/20) / 0.6, and Cy 30 + 18 + 20 so far.
   expect(formatMarksTable(gradebook, [second])).toEqual([
-    "Student  01 (20)  05 (60)  Total  Course %",
-    "ada           20       42     62      79.5  6 days late (60 - 30%)",
-    "bob           10       EX     10        60  excused",
-    "cy             0       60     60      ≥ 68",
+    "Student  01+05 (80)  Course %",
+    "ada              62      79.5  05: 6 days late (60 - 30%)",
+    "bob              40        60  05: excused",
+    "cy               60      ≥ 68  01: missing",
   ]);
   expect(listAwaitedMarks(gradebook)).toEqual(["written-2: cy"]);
   writeReports(gradebook);
@@ -125,6 +124,10 @@ test("weights decide the course total and where a free late day goes, but don't 
   });
 });
 
+/** Updates a class whose only assignment is chapter 01. */
+const updateAlone = (changes: object = {}, roster?: string) =>
+  update({ chapters: { "01": policy.chapters["01"] }, ...changes }, "login", roster);
+
 const createOverride = (name: string, fields: object) => ({
   for: name,
   chapter: "01",
@@ -133,14 +136,15 @@ const createOverride = (name: string, fields: object) => ({
 });
 
 test("a relative override applies after the late penalty, and outlasts a resubmission", async () => {
-  const listChanges = async (overrides: object[]) => (await update({ overrides })).changes.map(formatChange);
+  const listChanges = async (overrides: object[]) =>
+    (await updateAlone({ overrides })).changes.map(formatChange);
   const overrides = [createOverride("ada", { adjust: -5 })];
   submit("ada", first, 5, 1);
-  await update();
-  expect(await listChanges(overrides)).toEqual(["ada, chapter 01: 9 → 4 (adjusted by -5: For ada.)"]);
+  await updateAlone();
+  expect(await listChanges(overrides)).toEqual(["ada, assignment 01: 9 → 4 (adjusted by -5: For ada.)"]);
   submit("ada", first, 10, 2);
-  expect(await listChanges(overrides)).toEqual(["ada, chapter 01: 4 → 11 (new submission)"]);
-  expect(await listChanges([])).toEqual(["ada, chapter 01: 11 → 16 (adjustment removed)"]);
+  expect(await listChanges(overrides)).toEqual(["ada, assignment 01: 4 → 11 (new submission)"]);
+  expect(await listChanges([])).toEqual(["ada, assignment 01: 11 → 16 (adjustment removed)"]);
 });
 
 test.each([
@@ -153,7 +157,7 @@ test.each([
   submit("red", first, 5, 0);
   const overrides = [createOverride("ada", member), createOverride("red", team)];
   const { gradebook } = await update({ overrides }, "login", "login,name,team\nada,Ada,red\nbob,Bob,red");
-  expect(gradebook.rows.map(({ points }) => points)).toEqual(expected);
+  expect(gradebook.rows.map(({ marks }) => marks[0]?.points)).toEqual(expected);
 });
 
 test.each<[object[], number[]]>([
@@ -181,7 +185,7 @@ test.each<[object[], number[]]>([
   const overrides = entries.map((entry) => ({ ...entry, chapter: "01", reason: "A test was wrong." }));
   const roster = "login,name,team,section\nada,Ada,red,\nbob,Bob,red,Lab 1\ncy,Cy,,Lab 1";
   const { gradebook } = await update({ overrides }, "login", roster);
-  expect(gradebook.rows.map(({ points }) => points)).toEqual(expected);
+  expect(gradebook.rows.map(({ marks }) => marks[0]?.points)).toEqual(expected);
 });
 
 test("an override or an extension for everyone leaves an excusal alone", async () => {
@@ -196,10 +200,11 @@ test("an override or an extension for everyone leaves an excusal alone", async (
 
 test("a relative override doesn't give rejected work a mark", async () => {
   submit("bob", first, 5, 0);
-  new GradebookStore(path).writeReceipt(first, "ada", { due, rejections: ["It is a link."] });
+  const receipts = { [first]: { due, submissionIds: [], rejections: ["It is a link."] } };
+  addTestIntake(path, [first], { uploads: [{ submitter: "ada", receipts }] });
   const { gradebook } = await update({ overrides: [createOverride("ada", { adjust: 2 })] });
   expect(gradebook.rows[0]?.marks[0]?.points).toBeUndefined();
-  expect(listProblems(gradebook)).toEqual(["ada, chapter 01: It is a link."]);
+  expect(listProblems(gradebook)).toEqual(["ada, assignment 01+05: It is a link."]);
 });
 
 test("a chapter that hasn't been collected is awaited, and keeps its share of the weight", async () => {
@@ -217,17 +222,19 @@ test("excusing one member of a team is recorded, frees their late days, and leav
   const roster = "login,name,team\nada,Ada,red\nbob,Bob,red";
   const late = { percentPerDay: 10, graceDays: 1 };
   submit("red", first, 10, 1);
-  await update({ late }, "login", roster);
-  const { gradebook, changes } = await update(
+  await updateAlone({ late }, roster);
+  const { gradebook, changes } = await updateAlone(
     { late, excused: [{ for: "bob", from: "01" }] },
-    "login",
+
     roster,
   );
-  expect(changes.map(formatChange)).toEqual(["bob, chapter 01: 20 → excused (excused)"]);
+  expect(changes.map(formatChange)).toEqual(["bob, assignment 01: 20 → excused (excused)"]);
   expect(gradebook.rows.map(({ marks }) => marks[0]?.lateDays?.left)).toEqual([0, 1]);
   expect(listWarnings(gradebook)).toEqual([expect.stringContaining("bob is excused from chapter 01")]);
-  const restored = await update({ late }, "login", roster);
-  expect(restored.changes.map(formatChange)).toEqual(["bob, chapter 01: excused → 20 (no longer excused)"]);
+  const restored = await updateAlone({ late }, roster);
+  expect(restored.changes.map(formatChange)).toEqual([
+    "bob, assignment 01: excused → 20 (no longer excused)",
+  ]);
 });
 
 test("an attempt is one intake of new code, and nothing that arrives later displaces one", async () => {
@@ -237,19 +244,19 @@ test("an attempt is one intake of new code, and nothing that arrives later displ
   submit("ada", first, 6, -6);
   submit("ada", first, 1, -10, -5);
   submit("ada", first, 9, -4);
-  const { gradebook } = await update({ maxAttempts: 2 });
-  expect(gradebook.rows[0]?.points).toBe(12);
+  const { gradebook } = await updateAlone({ maxAttempts: 2 });
+  expect(gradebook.rows[0]?.marks[0]?.points).toBe(12);
   expect(listWarnings(gradebook)).toEqual(['ada, chapter 01: "maxAttempts" leaves out 2 later submissions.']);
-  expect((await update()).changes.map(formatChange)).toEqual([
-    "ada, chapter 01: 12 → 18 (the limit on attempts changed)",
+  expect((await updateAlone()).changes.map(formatChange)).toEqual([
+    "ada, assignment 01: 12 → 18 (the limit on attempts changed)",
   ]);
 });
 
 test("a new cap is the reason for a change, even if it also frees a late day", async () => {
   submit("ada", first, 10, 5);
-  await update({ late: { percentPerDay: 10, graceDays: 1 } });
-  const { changes } = await update({ late: { percentPerDay: 10, graceDays: 1, maxPercent: 25 } });
-  expect(changes.map(formatChange)).toEqual(["ada, chapter 01: 12 → 15 (late policy changed)"]);
+  await updateAlone({ late: { percentPerDay: 10, graceDays: 1 } });
+  const { changes } = await updateAlone({ late: { percentPerDay: 10, graceDays: 1, maxPercent: 25 } });
+  expect(changes.map(formatChange)).toEqual(["ada, assignment 01: 12 → 15 (late policy changed)"]);
 });
 
 test("a capped penalty keeps a chapter open until maxDays", () => {

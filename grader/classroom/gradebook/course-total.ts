@@ -7,20 +7,21 @@ import { sum } from "#engine/runner/score.ts";
 import { joinWords } from "#lib/text";
 import type { ClassFolder } from "./class-folder.ts";
 import { getColumnKey } from "./columns.ts";
-import type { ChapterMark, ComponentTotal, CourseItem, CourseTotal, GradebookChapter } from "./gradebook.ts";
-import { roundPoints, weighPoints } from "./marks.ts";
+import type { AssignmentMark, ChapterMark, ComponentTotal, CourseItem, CourseTotal } from "./gradebook.ts";
+import { isChangedByHand } from "./marking/counted-work.ts";
+import { roundPoints, weighPoints } from "./marking/points.ts";
 import { type ComponentPolicy, isExcusedFrom, listScoreColumns, programming } from "./policy.ts";
 import type { Student } from "./roster.ts";
 
 /**
  * Returns a student's course total, or undefined if the class has none.
  *
- * @param chapters All of the class's chapters, including those that haven't been collected and so have no `marks`.
+ * @param assignmentMarks The marks for all of the class's assignments, including those that haven't been collected.
  */
 export function computeCourseTotal(
   { policy, scores }: Pick<ClassFolder, "policy" | "scores">,
   student: Student,
-  chapters: readonly Pick<GradebookChapter, "slug" | "maxPoints">[],
+  assignmentMarks: readonly AssignmentMark[],
   marks: readonly Pick<ChapterMark, "chapter" | "points" | "status" | "override">[],
 ): CourseTotal | undefined {
   // With excused work or weighted chapters, sums of points mislead, so such a class gets a percentage even without components.
@@ -31,14 +32,34 @@ export function computeCourseTotal(
       return { name, maxPoints, points: undefined, status: "excused" };
     return { name, maxPoints, points, status: points === undefined ? "awaited" : "counted" };
   };
-  const chapterItems = chapters.map(({ slug, maxPoints }): CourseItem => {
-    const mark = marks.find(({ chapter }) => chapter === slug);
-    const key = getColumnKey(slug);
-    const item = { ...createItem(key, maxPoints, mark?.points), weight: policy.chapters[key]?.weight };
+  const createChapterItem = ({
+    key,
+    maxPoints,
+    points,
+    weight,
+  }: AssignmentMark["breakdown"][number]): CourseItem => {
+    const mark = marks.find(({ chapter }) => getColumnKey(chapter) === key);
+    const item = { ...createItem(key, maxPoints, points), weight };
     const isMissing =
       item.status === "counted" && mark?.status === "missing" && !mark.override && mark.points === 0;
     return isMissing ? { ...item, status: "missing" } : item;
-  });
+  };
+  // An assignment counts by its chapters, so that one can be excused or awaited, unless an override has replaced their sum.
+  const chapterItems = assignmentMarks
+    .flatMap((mark): CourseItem[] => {
+      if (!isChangedByHand(mark)) return mark.breakdown.map(createChapterItem);
+      const { assignment: name, points, maxPoints, possible } = mark;
+      return [
+        {
+          name,
+          status: "counted",
+          points,
+          maxPoints,
+          weight: possible === maxPoints && !hasWeights ? undefined : possible,
+        },
+      ];
+    })
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
   const components = Object.entries(policy.components ?? { [programming]: { weight: 100 } }).map(
     ([name, rule]) => {
       const columnItems = listScoreColumns(policy)

@@ -1,32 +1,48 @@
 import { pluralize } from "#lib/text";
-import type { MarkChange } from "./build-gradebook.ts";
+import { findAssignment, isStarted, selectMarks } from "./assignments.ts";
 import { getColumnKey } from "./columns.ts";
 import { flagSupervisedWork, formatCourseTotal } from "./course-total.ts";
-import type { ChapterMark, Gradebook, GradebookRow, MarkRevision } from "./gradebook.ts";
-import { roundPoints } from "./marks.ts";
+import type {
+  AssignmentMark,
+  ChapterMark,
+  ExportedMark,
+  Gradebook,
+  GradebookAssignment,
+  GradebookRow,
+  MarkChange,
+} from "./gradebook.ts";
+import { isChangedByHand } from "./marking/counted-work.ts";
+import { roundPoints } from "./marking/points.ts";
 
-/** Formats the final marks for the terminal, with a row per student. Only the chapters in `noted` get notes. */
-export function formatMarksTable({ chapters, rows }: Gradebook, noted: readonly string[]): string[] {
-  const hasPrefix = chapters.filter(({ slug }) => noted.includes(slug)).length > 1;
-  const describe = ({ marks }: GradebookRow) =>
-    marks
-      .filter(({ chapter }) => noted.includes(chapter))
-      .map((mark) => [hasPrefix ? `${getColumnKey(mark.chapter)}: ` : "", listNotes(mark).join(", ")])
-      .flatMap(([prefix, notes]) => (notes ? `${prefix}${notes}` : []))
-      .join("; ");
+/** Returns a student's mark for one of the class's assignments. */
+export function findAssignmentMark(
+  { assignmentMarks }: GradebookRow,
+  { name }: GradebookAssignment,
+): AssignmentMark {
+  const mark = assignmentMarks.find(({ assignment }) => assignment === name);
+  if (!mark) throw new Error(`The gradebook has no mark for assignment ${name}.`);
+  return mark;
+}
+
+/** Formats the assignments' marks for the terminal, with a row per student. Only the chapters in `noted` get notes. */
+export function formatMarksTable({ assignments: all, rows }: Gradebook, noted: readonly string[]): string[] {
+  const assignments = all.filter(isStarted);
+  const withNotes = assignments.filter(({ chapters }) => chapters.some(({ slug }) => noted.includes(slug)));
+  const describe = (row: GradebookRow) =>
+    withNotes.flatMap((assignment) => describeAssignment(row, assignment, withNotes.length > 1)).join("; ");
   const course = rows[0]?.course;
   const table = [
     [
       "Student",
-      ...chapters.map(({ slug, maxPoints }) => `${getColumnKey(slug)} (${maxPoints})`),
-      "Total",
+      ...assignments.map(({ name, maxPoints }) => `${name} (${maxPoints})`),
       ...(course ? ["Course %"] : []),
       "",
     ],
     ...rows.map((row) => [
       row.student.login,
-      ...row.marks.map(({ points, isExcused }) => String(points ?? (isExcused ? "EX" : "-"))),
-      String(row.points),
+      ...assignments
+        .map((assignment) => findAssignmentMark(row, assignment))
+        .map(({ points, isExcused }) => String(points ?? (isExcused ? "EX" : "-"))),
       ...(row.course ? [formatCourseTotal(row.course)] : []),
       [flagSupervisedWork(row.course), describe(row)].filter(Boolean).join("; "),
     ]),
@@ -39,6 +55,27 @@ export function formatMarksTable({ chapters, rows }: Gradebook, noted: readonly 
       ? cell.padEnd(widths[column] ?? 0)
       : cell.padStart(widths[column] ?? 0);
   return table.map((row) => row.map(align).join("  ").trimEnd());
+}
+
+/** Returns a student's notes on an assignment. One that holds for only some of its chapters names them. */
+function describeAssignment(
+  row: GradebookRow,
+  assignment: GradebookAssignment,
+  needsName: boolean,
+): string[] {
+  const mark = findAssignmentMark(row, assignment);
+  const marks = selectMarks(assignment, row.marks);
+  const notes = mark.override
+    ? []
+    : marks.map((one) => ({ key: getColumnKey(one.chapter), texts: listNotes(one) }));
+  const shared = (notes[0]?.texts ?? []).filter((text) => notes.every(({ texts }) => texts.includes(text)));
+  const general = [...shared, ...(isChangedByHand(mark) ? [mark.override ? "override" : "adjusted"] : [])];
+  const particular = notes.flatMap(({ key, texts }) => {
+    const own = texts.filter((text) => !shared.includes(text));
+    return own.length > 0 ? `${key}: ${own.join(", ")}` : [];
+  });
+  const prefix = needsName ? `${assignment.name}: ` : "";
+  return general.length > 0 ? [prefix + [...new Set(general)].join(", "), ...particular] : particular;
 }
 
 /** Says which marks the course totals still need, naming the students where that isn't everyone. */
@@ -80,24 +117,38 @@ function listNotes(mark: ChapterMark): string[] {
   ].filter((note) => typeof note === "string");
 }
 
-/** Formats a change as in "ada, chapter 05: 12 → 20 (suite of 05.2 changed)". */
-export function formatChange({ student, mark: { chapter, history } }: MarkChange): string {
-  const [before, after] = history.slice(-2) as [MarkRevision, MarkRevision];
-  const format = ({ status, points }: MarkRevision) =>
-    status === "missing" && points === 0 ? status : (points ?? status);
-  return `${student.login}, chapter ${getColumnKey(chapter)}: ${format(before)} → ${format(after)} (${after.reasons.join("; ")})`;
+/** Names an exported column by its file, as in "assignment 11+12a", "assignment 05" or "midterm". */
+export function describeColumn(file: string): string {
+  return /^\d/.test(file) ? `assignment ${getColumnKey(file)}` : file;
+}
+
+/** Formats both sides of a change. They name their maximums only if those differ. */
+export function formatSides({ before, after }: MarkChange): [before: string, after: string] {
+  const format = (mark: ExportedMark | undefined, other: ExportedMark | undefined) => {
+    if (!mark) return "none";
+    return other && other.maxPoints !== mark.maxPoints
+      ? `${mark.points} of ${mark.maxPoints}`
+      : String(mark.points);
+  };
+  return [format(before, after), format(after, before)];
+}
+
+/** Formats a change as in "ada, assignment 05: 12 → 20 (suite of 05.2 changed)". */
+export function formatChange(change: MarkChange): string {
+  const { login, file, reasons } = change;
+  return `${login}, ${describeColumn(file)}: ${formatSides(change).join(" → ")} (${reasons.join("; ")})`;
+}
+
+/** Returns the points that a change gains, or undefined if one side has none. */
+export function getGain({ before, after }: MarkChange): number | undefined {
+  if (typeof before?.points !== "number" || typeof after?.points !== "number") return undefined;
+  return roundPoints(after.points - before.points);
 }
 
 /** Formats changes with the points that each gains or loses, the greatest loss first. */
 export function formatGains(changes: readonly MarkChange[]): string[] {
-  const rows = changes.map((change) => {
-    const [before, after] = change.mark.history.slice(-2).map(({ points }) => points);
-    return {
-      change,
-      gain: before === undefined || after === undefined ? undefined : roundPoints(after - before),
-    };
-  });
-  return rows
+  return changes
+    .map((change) => ({ change, gain: getGain(change) }))
     .sort((a, b) => (a.gain ?? 0) - (b.gain ?? 0))
     .map(
       ({ change, gain }) =>
@@ -105,17 +156,23 @@ export function formatGains(changes: readonly MarkChange[]): string[] {
     );
 }
 
-/** Lists the submissions that couldn't be read or graded, by default in all chapters. An override or an excusal resolves them. */
-export function listProblems({ rows }: Gradebook, chapters?: readonly string[]): string[] {
-  const lines = rows
-    .flatMap(({ marks }) =>
-      marks.filter(
-        ({ chapter, override, isExcused }) =>
-          !override && !isExcused && (chapters?.includes(chapter) ?? true),
-      ),
-    )
-    .flatMap(({ submitter, chapter, problems }) =>
-      problems.map((problem) => `${submitter.name}, chapter ${getColumnKey(chapter)}: ${problem}`),
-    );
+/**
+ * Lists the uploads that couldn't be read and the submissions that couldn't be graded, by default in all chapters. An override
+ * or an excusal resolves them.
+ */
+export function listProblems({ assignments, rows }: Gradebook, chapters?: readonly string[]): string[] {
+  const lines = rows.flatMap((row) =>
+    row.marks.flatMap(({ submitter, chapter, problems, rejections, override, isExcused }) => {
+      const assignment = findAssignment(assignments, chapter);
+      const isResolved = override || isExcused || findAssignmentMark(row, assignment).override;
+      if (isResolved || chapters?.includes(chapter) === false) return [];
+      return problems.map((problem) => {
+        const subject = rejections.includes(problem)
+          ? `assignment ${assignment.name}`
+          : `chapter ${getColumnKey(chapter)}`;
+        return `${submitter.name}, ${subject}: ${problem}`;
+      });
+    }),
+  );
   return [...new Set(lines)];
 }

@@ -7,7 +7,7 @@ import type { ChapterReport, PartReport } from "#engine/report/json.ts";
 import type { CandidateOrigin, IntakeRow } from "../intake/types.ts";
 import type { ClassFolder } from "./class-folder.ts";
 import type { ClassClock } from "./class-time.ts";
-import type { DeadlineExtension, MarkAdjustment, MarkOverride } from "./policy.ts";
+import type { DeadlineExtension, MarkOverrides } from "./policy.ts";
 import type { Student, Submitter } from "./roster.ts";
 import type { StoredExplanation } from "./store.ts";
 
@@ -18,10 +18,12 @@ export interface Gradebook {
   readonly time: string;
   /** The chapters for which submissions have been collected, in order. */
   readonly chapters: readonly GradebookChapter[];
-  /** All of the class's deadlines, including those for which nothing has been collected. */
-  readonly deadlines: readonly GradebookDeadline[];
+  /** All of the class's assignments, including those for which nothing has been collected. */
+  readonly assignments: readonly GradebookAssignment[];
   /** One row for each enrolled student, in the order of the roster. */
   readonly rows: readonly GradebookRow[];
+  /** Every change to an exported number since its column was first exported, oldest first. */
+  readonly changes: readonly MarkChange[];
 }
 
 /** A column of the gradebook: a chapter, or one of its installments (see columns.ts). */
@@ -33,6 +35,8 @@ export interface GradebookChapter extends ClassClock {
   readonly due: string | undefined;
   /** The gradebook value of full marks. */
   readonly maxPoints: number;
+  /** What full marks count in the assignment's mark and in the course total. The default is `maxPoints`. */
+  readonly weight?: number | undefined;
   /** The IDs of the assigned parts, or undefined for all but the stretch parts. */
   readonly parts?: readonly string[] | undefined;
   /** The IDs of the parts that belong to the chapter's other installments. The optional parts belong to the last. */
@@ -43,6 +47,8 @@ export interface GradebookChapter extends ClassClock {
   readonly extraCredit: number | undefined;
   /** The ID of a stretch part that this class treats as required. */
   readonly requiredStretch?: string | undefined;
+  /** Whether a download has been read for it. Until then, nobody has a mark for it. */
+  readonly isCollected: boolean;
   /** Whether it is too late for anyone's submission to earn points. */
   readonly isClosed: boolean;
   readonly isSolutionReleased: boolean;
@@ -50,28 +56,56 @@ export interface GradebookChapter extends ClassClock {
   readonly intake: readonly IntakeRow[];
 }
 
-/** The chapters that are handed in together, and get one mark on the platform (see deadlines.ts). */
-export interface GradebookDeadline {
-  /** The name of its files, such as "11+12a", or its only chapter's slug. It has no date, so it survives a postponement. */
+/** All that is due at one deadline. It arrives in one upload, and gets one mark (see assignments.ts). */
+export interface GradebookAssignment {
+  /** The keys of its chapters, as in "11+12a" or "05". It has no date, so it survives a postponement. */
+  readonly name: string;
+  /** The name of its files, which is its only chapter's slug, or else `name`. */
   readonly slug: string;
   /** The title of its column on the platform. */
   readonly title: string;
+  /** The deadline for students without an extension. */
+  readonly due: string | undefined;
   /** The sum of its chapters' weights, or of their points if they have none. */
   readonly maxPoints: number;
+  /** The most that optional parts can add, on the same scale. */
+  readonly extraCredit: number;
   /** Its chapters and installments, whether or not they have been collected. */
-  readonly chapters: readonly (GradebookChapter & {
+  readonly chapters: readonly GradebookChapter[];
+}
+
+/** One student's mark for an assignment. Its `points` are the number that every report shows, and that is exported. */
+export interface AssignmentMark extends MarkOverrides {
+  /** The assignment's name. */
+  readonly assignment: string;
+  /** The final mark. It is undefined if the student is excused, or if a chapter's mark is awaited and no override sets it. */
+  readonly points: number | undefined;
+  readonly maxPoints: number;
+  /** Whether the student is excused from all of its chapters. */
+  readonly isExcused: boolean;
+  /** One entry for each of its chapters, whose points are out of that chapter's own maximum. */
+  readonly breakdown: readonly {
+    readonly key: string;
+    readonly points: number | undefined;
+    readonly maxPoints: number;
     readonly weight: number | undefined;
-    readonly excusedLogins: readonly string[];
-  })[];
+    readonly isExcused: boolean;
+  }[];
+  /** The sum of the chapters' weighted marks so far. */
+  readonly earned: number;
+  /** The sum of their weights, which is less than `maxPoints` if one is excused. */
+  readonly possible: number;
+  /** The mark before the assignment's own overrides: `earned`, scaled from `possible` to `maxPoints`. */
+  readonly computedPoints: number | undefined;
 }
 
 /** The marks of one student. */
 export interface GradebookRow {
   readonly student: Student;
-  /** One mark for each of {@link Gradebook.chapters}, in the same order. */
+  /** One mark for each of {@link Gradebook.assignments}, in the same order. */
+  readonly assignmentMarks: readonly AssignmentMark[];
+  /** Their breakdown: one mark for each of {@link Gradebook.chapters}, in the same order. */
   readonly marks: readonly ChapterMark[];
-  /** The sum of the final points. */
-  readonly points: number;
   /** This is undefined in a class that has no `components`, weighted chapters or excused work. */
   readonly course?: CourseTotal | undefined;
 }
@@ -108,7 +142,7 @@ export interface ComponentTotal {
 
 /** One student's mark for a chapter or a column of scores.csv, as the course total treats it. */
 export interface CourseItem {
-  /** The chapter's key in class.json, or the column's name in scores.csv. */
+  /** The chapter's key in class.json, the name of an assignment that was marked by hand, or a column of scores.csv. */
   readonly name: string;
   readonly status: "counted" | "missing" | "dropped" | "excused" | "awaited";
   /** This is undefined if the item is excused or awaited. */
@@ -122,14 +156,14 @@ export interface CourseItem {
  * The state of a student's work on a chapter, regardless of any override or excusal.
  *
  * - `graded`: a submission counts.
- * - `missing`: nothing was submitted, and the student's deadline has passed. This earns 0.
- * - `pending`: nothing was submitted, but the student's deadline is still ahead or doesn't exist. There is no mark.
+ * - `missing`: we have no work on it, and the student's deadline has passed. This earns 0.
+ * - `pending`: we have no work on it, but the student's deadline is still ahead or doesn't exist. There is no mark.
  * - `ungraded`: something was submitted, but it couldn't be read or graded. There is no mark, which is not the same as 0.
  */
 export type MarkStatus = "graded" | "missing" | "pending" | "ungraded";
 
 /** One student's mark for one chapter. Points are on the gradebook's scale, rounded to hundredths. */
-export interface ChapterMark extends ClassClock {
+export interface ChapterMark extends ClassClock, MarkOverrides {
   /** The column's slug. */
   readonly chapter: string;
   readonly submitter: Submitter;
@@ -138,12 +172,7 @@ export interface ChapterMark extends ClassClock {
   readonly points: number | undefined;
   readonly maxPoints: number;
   /** The student's free late days over the whole term, or undefined if the class has no budget. */
-  readonly lateDays?:
-    | {
-        readonly spent: readonly { readonly chapters: readonly string[]; readonly days: number }[];
-        readonly left: number;
-      }
-    | undefined;
+  readonly lateDays?: LateDayAccount | undefined;
   /** This is set in a team's shared feedback if late days give its members different marks. */
   readonly variesByMember?: boolean;
   /** Sentences that name the files that intake left out. */
@@ -153,9 +182,6 @@ export interface ChapterMark extends ClassClock {
   /** The deadline that applies to this student, including any extension. */
   readonly due: string | undefined;
   readonly extension: DeadlineExtension | undefined;
-  readonly override: MarkOverride | undefined;
-  /** The relative overrides, in the order in which they apply. They have no effect while there is no mark. */
-  readonly adjustments: readonly MarkAdjustment[];
   /** Whether the chapter doesn't count for this student, who then has no points, but still gets feedback. */
   readonly isExcused?: boolean;
   /** The number of submissions that don't count, because they came after the last attempt. */
@@ -168,7 +194,7 @@ export interface ChapterMark extends ClassClock {
   readonly otherSubmissions: readonly MarkedSubmission[];
   /** Whether there is a draft that the policy leaves out. */
   readonly hasIgnoredDraft: boolean;
-  /** The reason for each submission that couldn't be read or graded. A `graded` mark can have some too. */
+  /** The reason for each submission that couldn't be read or graded. A mark of any status can have some. */
   readonly problems: readonly string[];
   /** Those of the reasons that intake gave, as opposed to the grader. */
   readonly rejections: readonly string[];
@@ -177,6 +203,13 @@ export interface ChapterMark extends ClassClock {
    * submission is waiting to be graded.
    */
   readonly history: readonly MarkRevision[];
+}
+
+/** How a student's free late days are spent. */
+export interface LateDayAccount {
+  /** One entry for each deadline that gets any, with the slugs of its chapters. */
+  readonly spent: readonly { readonly chapters: readonly string[]; readonly days: number }[];
+  readonly left: number;
 }
 
 /** A graded submission of one chapter, with the policy applied. */
@@ -203,8 +236,6 @@ export interface MarkedSubmission {
   readonly points: number;
   /** The grader's report. Its points are on the rubric's scale, as under `npm run grade`. */
   readonly report: ChapterReport;
-  /** Whether the points come from the rule of release 2.0, so that the current rule can't explain them. */
-  readonly hasOldPoints?: boolean;
   /** The reports on the parts of the chapter's earlier installments, which don't count toward these points. */
   readonly earlierReports?: readonly PartReport[];
   /** The reports on the parts that also ran with the practice seeds. They never affect the points. */
@@ -215,7 +246,7 @@ export interface MarkedSubmission {
   readExplanations(): readonly StoredExplanation[];
 }
 
-/** An entry in the history of a mark. */
+/** An entry in the history of a chapter's mark. */
 export interface MarkRevision {
   /** The time at which the mark was recorded, in ISO 8601. */
   readonly time: string;
@@ -223,4 +254,28 @@ export interface MarkRevision {
   readonly points: number | undefined;
   /** Why the mark differs from the previous one, such as "suite of 05.2 changed". It is empty for the first mark. */
   readonly reasons: readonly string[];
+}
+
+/** A student's row in an exported file. */
+export interface ExportedMark {
+  readonly points: number | "excused";
+  readonly maxPoints: number;
+  /** The maximum to which Moodle's file scales the points, if it isn't `maxPoints`. */
+  readonly moodleMaximum?: number | undefined;
+}
+
+/** A difference between one export and the next. */
+export interface MarkChange {
+  /** The time at which it was recorded, in ISO 8601. */
+  readonly time: string;
+  /** The name of the column's file, such as "11+12a" or "total". */
+  readonly file: string;
+  readonly login: string;
+  /** This is undefined if the student had no row in the file. */
+  readonly before: ExportedMark | undefined;
+  /** This is undefined if they have none any more. */
+  readonly after: ExportedMark | undefined;
+  readonly reasons: readonly string[];
+  /** Whether the last export had no such file. */
+  readonly isFirstExport: boolean;
 }

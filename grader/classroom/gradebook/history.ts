@@ -1,8 +1,12 @@
 /*
- * The history of marks. Each student's entry records the facts behind their current mark, so the reasons for a change
+ * The history of a chapter's marks. Each student's entry records the facts behind their mark, so the reasons for a change
  * come from comparing two states. They don't depend on which run caused the change, or on whether it was interrupted.
  */
-import type { MarkRevision } from "./gradebook.ts";
+import { partNumbering } from "#engine/course/releases/part-numbering.ts";
+import type { GradebookChapter, MarkRevision } from "./gradebook.ts";
+import type { CountedChapter } from "./marking/counted-work.ts";
+import type { ScoredSubmission } from "./marking/earned-points.ts";
+import { formatAdjustment, type GradingPolicy, isAssigned } from "./policy.ts";
 import { isSameName } from "./roster.ts";
 import type { PartInputs } from "./store.ts";
 
@@ -42,6 +46,46 @@ export interface HistoryEntry {
   readonly login: string;
   readonly revisions: readonly MarkRevision[];
   readonly basis: MarkBasis;
+}
+
+/** Returns the facts behind a mark. */
+export function describeBasis({ mark, work }: CountedChapter, { maxAttempts }: GradingPolicy): MarkBasis {
+  const { chapter, submissions, excluded } = work;
+  const { override } = mark;
+  return {
+    partNumbering,
+    submitter: mark.submitter.name,
+    counted: submissions.find(({ stored }) => stored.path === mark.submission?.path)?.stored.id,
+    submissions: Object.fromEntries(
+      submissions.map((one) => [one.stored.id, describeSubmission(one, chapter)]),
+    ),
+    undated: excluded.undated.map(({ stored }) => stored.id),
+    due: mark.due,
+    isExtended: mark.extension !== undefined,
+    maxPoints: chapter.maxPoints,
+    parts: chapter.parts,
+    extraCredit: chapter.extraCredit,
+    requiredStretch: chapter.requiredStretch,
+    hasIgnoredDraft: excluded.hasDraft,
+    maxAttempts,
+    override: override && { points: override.points, reason: override.reason },
+    adjustments: mark.adjustments.map(formatAdjustment),
+  };
+}
+
+function describeSubmission(
+  { result, penalty }: ScoredSubmission,
+  chapter: GradebookChapter,
+): SubmissionBasis {
+  const own = (result?.parts ?? []).filter(({ report }) => !chapter.otherParts?.includes(report.part));
+  const parts = own.map(({ inputs, report }) => {
+    const counts = chapter.extraCredit || isAssigned(chapter, report);
+    return [
+      report.part,
+      { ...inputs, score: counts ? `${report.points} of ${report.maxPoints}` : "stretch" },
+    ];
+  });
+  return { ...penalty, filesHash: result?.filesHash ?? "", parts: Object.fromEntries(parts) };
 }
 
 /** Returns the entry for a student's current mark. It has one more revision than `previous` if the mark has changed. */
@@ -91,7 +135,8 @@ function* listReasons(
   if (replacement) yield replacement;
   else if (statuses[0] !== statuses[1] && after.counted === undefined) {
     if (statuses[1] === "ungraded") yield "new submission couldn't be graded";
-    else if (statuses[0] === "ungraded") yield "submission removed";
+    else if (statuses[0] === "ungraded")
+      yield "upload replaced or taken back";
     else yield describeDeadlineChange(before, after) ?? "deadline passed";
   }
   for (const id of [before.counted ?? "", after.counted ?? ""]) {
@@ -120,7 +165,7 @@ function describeReplacement(before: MarkBasis, after: MarkBasis): string | unde
   if (isGone && before.counted?.startsWith("undated") && added.length > 0)
     return "time of submission is now known";
   if (added.includes(after.counted ?? "")) return "new submission";
-  return isGone ? "submission removed" : undefined;
+  return isGone ? "submission taken back" : undefined;
 }
 
 function compareAdjustments(

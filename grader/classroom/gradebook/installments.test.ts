@@ -10,16 +10,18 @@ import type { MoodleParticipant } from "../intake/times.ts";
 import type { SubmissionPlatform } from "../intake/types.ts";
 import { createInterviewRequest } from "../interviews/prepare-interview.ts";
 import { explainMark } from "../reports/marks.ts";
-import { samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
+import { sampleInputs, samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
 import { toStudentView } from "../reports/student-view.ts";
 import { writeReports } from "../reports/write-reports.ts";
-import { assertPointsPossible, listWarnings, readGradebook, storeIntake } from "./build-gradebook.ts";
+import { countAssignmentChapters } from "./assignments.ts";
+import { assertPointsPossible, readGradebook, storeIntake } from "./build-gradebook.ts";
 import { readClassFolder } from "./class-folder.ts";
 import { getChapterSlug } from "./columns.ts";
-import { countAssignmentChapters } from "./deadlines.ts";
 import { findSubmission } from "./find-submission.ts";
 import { findMoodleAssignment } from "./platform-facts.ts";
 import { GradebookStore } from "./store.ts";
+import { addTestIntake } from "./test-class.ts";
+import { listWarnings } from "./warnings.ts";
 
 const path = createTestFolder();
 /** Week 5 ends on day 0, and week 6 on day 7. */
@@ -69,7 +71,7 @@ function handIn(
     { candidates: [candidate], rejections: [], rows: [] },
     day(days ?? 20),
   );
-  const inputs = { grader: "", suite: "", seedKey: "", runs: 1 };
+  const inputs = sampleInputs;
   const parts = (column === paxos ? ["11.1"] : ["12.1", "12.3"]).map((part, i) => {
     const report = {
       ...samplePart(part, [""]),
@@ -163,7 +165,7 @@ test("an extension, an override, an excusal and an attempt each concern one inst
   ).toEqual([9, 5]);
   expect(await listMarks({ excused: [{ for: "ada", from: "12a" }] })).toEqual([undefined, 9]);
   const moodle = [{ login: "ada", email: "", group: "", extension: at(8) } as MoodleParticipant];
-  new GradebookStore(path).writePlatformFacts(week6, { moodle, canvas: [], chapterCount: 1 });
+  addTestIntake(path, [week6], { platformFacts: { [week6]: { moodle, canvas: [], chapterCount: 1 } } });
   expect(await listMarks()).toEqual([9, 10]);
 });
 
@@ -274,7 +276,7 @@ test("installments that may have release 1.3's part numbers are refused", () => 
 
 test("Moodle's maximum applies to the whole upload, until a worksheet covers all that is left of its deadline", () => {
   const moodle = [{ login: "ada", email: "", group: "", maxGrade: 100 } as MoodleParticipant];
-  new GradebookStore(path).writePlatformFacts(week5, { moodle, canvas: [], chapterCount: 2 });
+  addTestIntake(path, [week5], { platformFacts: { [week5]: { moodle, canvas: [], chapterCount: 2 } } });
   const passWorksheet = (changes: object) => {
     const chapterCount = countAssignmentChapters(configure(changes), week5, [week5]);
     const newFacts = new Map([[week5, { moodle, canvas: [], chapterCount }]]);

@@ -7,11 +7,11 @@ import { projectRoot } from "#engine/course/paths.ts";
 import type { TestReport } from "#engine/report/json.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import type { Candidate, SubmissionPlatform } from "../intake/types.ts";
+import { sampleInputs } from "../reports/sample-gradebook.ts";
 import { writeReports } from "../reports/write-reports.ts";
 import {
   assertPointsPossible,
   assertTeamsUnchanged,
-  listWarnings,
   storeIntake,
   updateGradebook,
 } from "./build-gradebook.ts";
@@ -22,6 +22,8 @@ import { type GradingPolicy, getDeadline, getLatePenalty, isSolutionReleased } f
 import { parseRoster } from "./read-roster.ts";
 import { listSubmitters } from "./roster.ts";
 import { GradebookStore } from "./store.ts";
+import { addTestIntake } from "./test-class.ts";
+import { listWarnings } from "./warnings.ts";
 
 const first = "01-first-node";
 const second = "05-partitioning";
@@ -49,7 +51,7 @@ beforeEach(() => {
     secret: "",
     chapters: [first, second],
   };
-  new GradebookStore(path).addChapter(first, []);
+  addTestIntake(path, [first]);
 });
 afterEach(() => rmSync(folder.path, { recursive: true }));
 
@@ -92,16 +94,21 @@ function submit(
     status: "failed",
     tests,
   } as const;
-  const part = { report, inputs: { grader: "", suite, seedKey: "", runs: 1 }, usedExports: [], codeHash: "" };
+  const part = { report, inputs: { ...sampleInputs, suite }, usedExports: [], codeHash: "" };
   const stretch = { ...part, report: { ...report, part: "01.2", points: stretchPoints, stretch: true } };
-  store.writeResult(store.addSubmission(candidate, new Date()), { filesHash: "", parts: [part, stretch] });
+  store.writeResult(store.addSubmission(candidate), { filesHash: "", parts: [part, stretch] });
 }
 
 /** Updates the gradebook `days` after the first deadline. */
 async function update(days = 30) {
   const { gradebook, changes } = await updateGradebook(folder, new Date(afterDue(days)));
   const points = gradebook.rows.flatMap(({ marks }) => marks.map((mark) => mark.points));
-  return { gradebook, points, mark: gradebook.rows[0]?.marks[0], changes: changes.map(formatChange) };
+  return {
+    gradebook,
+    points,
+    mark: gradebook.rows[0]?.marks[0],
+    changes: changes.filter(({ isFirstExport }) => !isFirstExport).map(formatChange),
+  };
 }
 
 test.each<[string, [points: number, days: number | undefined][], number]>([
@@ -171,22 +178,26 @@ test("work that is too late is shown instead of stubs that were on time, to expl
 
 test("no work is pending until the deadline and 0 after it, but rejected work is never 0", async () => {
   expect((await update(-1)).mark).toMatchObject({ status: "pending", points: undefined });
-  expect((await update(1)).changes).toEqual(["ada, chapter 01: pending → missing (deadline passed)"]);
+  expect((await update(1)).mark?.history.at(-1)).toMatchObject({
+    status: "missing",
+    points: 0,
+    reasons: ["deadline passed"],
+  });
   const rejections = [{ submitter: "ada", chapter: first, reason: "The archive is damaged." }];
   storeIntake(folder, [first], { candidates: [], rejections, rows: [] });
   const { mark, gradebook } = await update();
   expect(mark).toMatchObject({ status: "ungraded", points: undefined });
-  expect(listProblems(gradebook)).toEqual(["ada, chapter 01: The archive is damaged."]);
+  expect(listProblems(gradebook)).toEqual(["ada, assignment 01: The archive is damaged."]);
   submit(9, 1);
   expect((await update()).mark).toMatchObject({ status: "graded", problems: [] });
 });
 
 test("every change keeps the old mark and names its cause, and only its cause", async () => {
   const expectChange = async (change: string) =>
-    expect((await update()).changes).toEqual([`ada, chapter 01: ${change}`]);
+    expect((await update()).changes).toEqual([`ada, assignment 01: ${change}`]);
   await update();
   submit(5, 2);
-  await expectChange("missing → 8 (new submission)");
+  await expectChange("0 → 8 (new submission)");
   submit(10, 2, { suite: "v2" });
   await expectChange("8 → 16 (suite of 01.1 changed)");
   submit(10, 2, { suite: "v3" });
@@ -208,10 +219,10 @@ test("a team shares its work and extensions, and a member's override beats the t
   const extensions = [{ for: "bob", chapter: "01", due: afterDue(1) }];
   setPolicy({ extensions });
   expect(formatMarksTable((await update()).gradebook, [first])).toEqual([
-    "Student  01 (20)  Total",
-    "ada         16.2   16.2  team red, 1 day late (18 - 10%), extension",
-    "bob         16.2   16.2  team red, 1 day late (18 - 10%), extension",
-    "cy             0      0  missing",
+    "Student  01 (20)",
+    "ada         16.2  team red, 1 day late (18 - 10%), extension",
+    "bob         16.2  team red, 1 day late (18 - 10%), extension",
+    "cy             0  missing",
   ]);
   const override = { chapter: "01", reason: "Agreed." };
   setPolicy({
@@ -234,7 +245,7 @@ test("changing teams keeps earlier marks, and an edit that would move them is re
   expect(await update()).toMatchObject({ points: [18, 14, 4, 14], changes: [] });
   setRoster("login,name,team\nada,A,blue\nbob,B,blue");
   expect(() => assertTeamsUnchanged(folder)).toThrow("ada: chapter 01 was submitted by red, not by blue");
-  expect((await update()).changes).toEqual(["ada, chapter 01: 18 → 4 (work reassigned from red to blue)"]);
+  expect((await update()).changes).toEqual(["ada, assignment 01: 18 → 4 (work reassigned from red to blue)"]);
 });
 
 test("a student who drops leaves the gradebook, and returns with their marks and history", async () => {
@@ -286,7 +297,7 @@ test("stretch parts count only as extra credit, to which the late penalty applie
   expect((await update()).points).toEqual([18]);
   setPolicy({ chapters: { "01": { due, points: 20, extraCredit: 4 } } });
   expect((await update()).changes).toEqual([
-    "ada, chapter 01: 18 → 19.8 (stretch parts are now worth 4 points)",
+    "ada, assignment 01: 18 → 19.8 (stretch parts are now worth 4 points)",
   ]);
 });
 
@@ -294,16 +305,16 @@ test("a required stretch part counts toward the chapter's points", async () => {
   submit(10, 0, { stretchPoints: 5 });
   expect((await update()).points).toEqual([20]);
   setPolicy({ chapters: { "01": { due, points: 20, requiredStretch: "01.2" } } });
-  expect((await update()).changes).toEqual(["ada, chapter 01: 20 → 15 (01.2 is now required)"]);
+  expect((await update()).changes).toEqual(["ada, assignment 01: 20 → 15 (01.2 is now required)"]);
   setPolicy({});
-  expect((await update()).changes).toEqual(["ada, chapter 01: 15 → 20 (01.2 is now optional)"]);
+  expect((await update()).changes).toEqual(["ada, assignment 01: 15 → 20 (01.2 is now optional)"]);
 });
 
 test("only the assigned parts count, and the others can earn extra credit", async () => {
   submit(10, 0, { stretchPoints: 5 });
   await update();
   setPolicy({ chapters: { "01": { due, points: 20, parts: ["01.2"] } } });
-  expect((await update()).changes).toEqual(["ada, chapter 01: 20 → 10 (assigned parts are now 01.2)"]);
+  expect((await update()).changes).toEqual(["ada, assignment 01: 20 → 10 (assigned parts are now 01.2)"]);
   await assertPointsPossible(setPolicy({ chapters: { "01": { due, parts: ["01.2"], extraCredit: 3 } } }));
   const { points } = findPart(await loadRubric(projectRoot, first), "01.2");
   expect((await update()).mark).toMatchObject({ maxPoints: points, points: points / 2 + 3 });
@@ -333,9 +344,9 @@ test("a draft counts unless the policy ignores drafts, until it is submitted", a
   submit(9, -1, { isDraft: true });
   expect((await update()).points).toEqual([18]);
   setPolicy({ drafts: "ignore" });
-  expect((await update()).changes).toEqual(["ada, chapter 01: 18 → missing (drafts no longer count)"]);
+  expect((await update()).changes).toEqual(["ada, assignment 01: 18 → 0 (drafts no longer count)"]);
   submit(9, -1);
-  expect((await update()).changes).toEqual(["ada, chapter 01: missing → 18 (new submission)"]);
+  expect((await update()).changes).toEqual(["ada, assignment 01: 0 → 18 (new submission)"]);
 });
 
 test("an extension can name several students, a section, and several chapters or all of them", () => {
@@ -364,7 +375,7 @@ test("late days that help equally go to the earlier deadline, and an extension r
   submit(10, 14 + 3, { chapter: second });
   expect((await update()).points).toEqual([20, 16]);
   setPolicy({ ...withBudget, extensions: [{ for: "ada", chapter: "01", days: 2 }] });
-  expect((await update()).changes).toEqual(["ada, chapter 05: 16 → 20 (free late days now cover 3)"]);
+  expect((await update()).changes).toEqual(["ada, assignment 05: 16 → 20 (free late days now cover 3)"]);
   setPolicy({
     ...withBudget,
     chapters: { "01": { due, points: 20 }, "05": { due: afterDue(-1), points: 20 } },
@@ -449,10 +460,8 @@ test("a submission that is collected again has the latest list of ignored files"
   const store = new GradebookStore(folder.path);
   for (const ignored of [[], ["Ignored server (1).ts"], []]) {
     const origin = { platform: "git", entries: ["a"], ignored } as const;
-    store.addSubmission(
-      { submitter: "ada", chapter: first, submittedAt: due, files: {}, origin },
-      new Date(),
-    );
+    const candidates = [{ submitter: "ada", chapter: first, submittedAt: due, files: {}, origin }];
+    storeIntake(folder, [first], { candidates, rejections: [], rows: [] });
     expect(store.listSubmissions(first, "ada")).toMatchObject([{ origin }]);
   }
 });
@@ -463,11 +472,10 @@ test("undated work from release 2.0 is neither duplicated nor redated, and the d
   const store = new GradebookStore(folder.path);
   const old = store.listSubmissions(first, "ada")[0]!;
   const again = { ...old, files: {}, origin: { ...old.origin, uploadHash: "a hash" } };
-  expect(store.addSubmission(again, new Date()).id).toBe(old.id);
-  store.writeResult(
-    store.addSubmission({ ...again, submittedAt: afterDue(-1) }, new Date()),
-    store.readResult(old)!,
-  );
+  expect(store.addSubmission(again).id).toBe(old.id);
+  const dated = { ...again, submittedAt: afterDue(-1) };
+  storeIntake(folder, [first], { candidates: [dated], rejections: [], rows: [] });
+  store.writeResult(store.addSubmission(dated), store.readResult(old)!);
   const { gradebook, points } = await update();
   expect(points).toEqual([18]);
   expect(listWarnings(gradebook)).toContainEqual(expect.stringContaining("If there was only one upload"));

@@ -9,10 +9,9 @@ import { createTestFolder } from "#support/test-folder.ts";
 import { loadExamChapters } from "../exams/build-exam.ts";
 import { renderReadme } from "../handout/readme.ts";
 import { selectWork } from "../handout/select-work.ts";
-import { assertPointsPossible, describeChapter, describeChapters } from "./build-gradebook.ts";
+import { assertPointsPossible, describeAssignments } from "./build-gradebook.ts";
 import { initClassFolder, readClassFolder } from "./class-folder.ts";
-import { listChapterColumns } from "./columns.ts";
-import { groupByDeadline } from "./deadlines.ts";
+import { getChapterSlug } from "./columns.ts";
 import { planDeadlines } from "./plan-deadlines.ts";
 
 test("a new class gets the syllabus's deadlines in local time, across a change to daylight saving time", async () => {
@@ -81,7 +80,7 @@ test.each([10, 14])(
     const { assignment, deadlines = [] } = await selectWork(projectRoot, { class: path });
     const assigned = assignment?.flat();
     expect(deadlines).toHaveLength(weeks);
-    const exported = groupByDeadline(folder, await describeChapters(folder, new Date()));
+    const exported = await describeAssignments(folder, new Date());
     expect(exported).toHaveLength(weeks);
     for (const { chapters, maxPoints } of exported)
       expect(syllabus).toContain(`weight ${chapters.at(-1)?.weight}) | ${maxPoints} |`);
@@ -90,11 +89,9 @@ test.each([10, 14])(
       const parts = (await loadRubric(projectRoot, slug)).parts.filter(({ part }) =>
         assigned?.includes(part),
       );
-      const columns = await Promise.all(
-        listChapterColumns(folder.policy, [slug]).map((column) =>
-          describeChapter(folder, column, new Date()),
-        ),
-      );
+      const columns = exported
+        .flatMap(({ chapters }) => chapters)
+        .filter((column) => getChapterSlug(column.slug) === slug);
       expect(sum(columns.map(({ maxPoints }) => maxPoints)), slug).toBe(
         sum(parts.map(({ points }) => points)),
       );
@@ -128,8 +125,11 @@ test("a new fourteen-week class does 04.7 instead of the parts that repeat other
     const targets = ["04", "07"].map((number) => findTarget(projectRoot, number));
     const examined = await loadExamChapters(projectRoot, targets, folder.policy);
     expect(examined.map(({ parts }) => parts.map(({ part }) => part))).toEqual(expected);
+    const columns = (await describeAssignments(folder, new Date())).flatMap(
+      (assignment) => assignment.chapters,
+    );
     for (const [i, { slug }] of targets.entries())
-      expect((await describeChapter(folder, slug, new Date())).maxPoints).toBe(points[i]);
+      expect(columns.find((column) => column.slug === slug)?.maxPoints).toBe(points[i]);
   };
   const quorums = ["04.1", "04.2", "04.3", "04.4"];
   const cap = ["07.1", "07.2", "07.3", "07.4", "07.5", "07.6"];

@@ -18,11 +18,8 @@ export interface PlatformFacts {
 }
 
 /** Updates stored facts. A download may be filtered to one group, so the people whom it omits keep their rows. */
-export function mergeFacts(
-  stored: PlatformFacts | undefined,
-  latest: PlatformFacts | undefined,
-): PlatformFacts | undefined {
-  if (!stored || !latest) return stored ?? latest;
+export function mergeFacts(stored: PlatformFacts | undefined, latest: PlatformFacts): PlatformFacts {
+  if (!stored) return latest;
   const merge = <Row>(old: readonly Row[], rows: readonly Row[], getKey: (row: Row) => string) => [
     ...rows,
     ...old.filter((row) => !rows.some((other) => getKey(other) === getKey(row))),
@@ -32,6 +29,16 @@ export function mergeFacts(
     moodle: merge(stored.moodle, latest.moodle, ({ email, login, id }) => email || login || id),
     canvas: merge(stored.canvas, latest.canvas, ({ userId }) => userId),
   };
+}
+
+/** Combines what a series of intakes stated, oldest first. The result is sorted by column. */
+export function collectFacts(
+  stated: readonly { readonly [column: string]: PlatformFacts }[],
+): Map<string, PlatformFacts> {
+  const merged = new Map<string, PlatformFacts>();
+  for (const [column, facts] of stated.flatMap((byColumn) => Object.entries(byColumn)))
+    merged.set(column, mergeFacts(merged.get(column), facts));
+  return new Map([...merged].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /** Returns true if a row of Moodle's worksheet is about the student. */

@@ -107,8 +107,10 @@ export interface DeadlineExtension {
 
 /** A mark that the instructor set by hand. */
 export interface MarkOverride extends Recipients {
-  /** A key of `chapters`, such as "05". */
-  readonly chapter: string;
+  /** A key of `chapters`, such as "05". An override has either this or `assignment`. */
+  readonly chapter?: string;
+  /** The name of an assignment, such as "11+12a". The points are then on the scale of its mark. */
+  readonly assignment?: string;
   readonly points: number;
   readonly reason: string;
   readonly aboveMaximum?: boolean;
@@ -117,6 +119,22 @@ export interface MarkOverride extends Recipients {
 /** A relative override, which adds `adjust` points to whatever the mark would otherwise be. */
 export interface MarkAdjustment extends Omit<MarkOverride, "points"> {
   readonly adjust: number;
+}
+
+/** The overrides that apply to one mark. */
+export interface MarkOverrides {
+  /** The one that sets the mark. */
+  readonly override: MarkOverride | undefined;
+  /** The relative ones, in the order in which they apply. They have no effect while there is no mark. */
+  readonly adjustments: readonly MarkAdjustment[];
+}
+
+/** The overrides of a mark that nobody has changed. */
+export const noOverrides: MarkOverrides = { override: undefined, adjustments: [] };
+
+/** Formats a relative override as in "+2: You found a bug in a test." */
+export function formatAdjustment({ adjust, reason, aboveMaximum }: MarkAdjustment): string {
+  return `${adjust > 0 ? "+" : ""}${adjust}${aboveMaximum ? ", even above the maximum" : ""}: ${reason}`;
 }
 
 /** Returns whether a part counts toward its chapter's points. The others are optional, like stretch parts. */
@@ -190,8 +208,8 @@ export function findOverrides(
   { overrides = [] }: GradingPolicy,
   submitter: Submitter,
   student: Student | undefined,
-  chapter: string,
-): { override: MarkOverride | undefined; adjustments: MarkAdjustment[] } {
+  { chapter, assignment }: Pick<MarkOverride, "chapter" | "assignment">,
+): MarkOverrides {
   const getRank = ({ for: names, section }: Recipients) => {
     const isNamed = (name: string) => listNames(names).some((other) => isSameName(other, name));
     const members = student ? [student] : submitter.members;
@@ -203,7 +221,7 @@ export function findOverrides(
     ].lastIndexOf(true);
   };
   const entries = overrides
-    .filter((entry) => entry.chapter === getColumnKey(chapter) && getRank(entry) >= 0)
+    .filter((entry) => entry.chapter === chapter && entry.assignment === assignment && getRank(entry) >= 0)
     .sort((a, b) => getRank(a) - getRank(b));
   const override = entries.findLast((entry) => "points" in entry);
   const later = override ? entries.slice(entries.indexOf(override)) : entries;

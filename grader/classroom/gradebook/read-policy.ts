@@ -4,13 +4,14 @@ import { Ajv, type ErrorObject, type ValidateFunction } from "ajv";
 import { sum } from "#engine/runner/score.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { isTimeZone, resolveTime } from "./class-time.ts";
-import { getChapterSlug, isInstallment, listColumnKeys } from "./columns.ts";
+import { getChapterSlug, isInstallment, listAssignmentKeys, listColumnKeys } from "./columns.ts";
 import {
   type ExtensionRule,
   everyone,
   type GradingPolicy,
   listNames,
   listScoreColumns,
+  type MarkOverride,
   programming,
 } from "./policy.ts";
 import { findSubmitter, isInSection, isSameName, normalizeName, type Roster } from "./roster.ts";
@@ -45,7 +46,7 @@ export function parsePolicy(
   const isValid = validate(policy);
   if (isValid && !isTimeZone(policy.timeZone ?? "UTC"))
     throw new UsageError(`${path}: timeZone is "${policy.timeZone}". Write a name such as America/New_York.`);
-  const problems = isValid
+  const problems: Problem[] = isValid
     ? [
         ...checkChapters(policy, slugs),
         ...checkInstallments(policy),
@@ -54,10 +55,14 @@ export function parsePolicy(
         ...checkExcusals(policy, roster),
       ]
     : (validate.errors ?? []).map(describeViolation);
-  if (problems.length === 0)
-    return JSON.parse(text, (key, value) =>
+  if (problems.length === 0) {
+    const resolved: GradingPolicy = JSON.parse(text, (key, value) =>
       key === "due" || key === "solutions" ? resolveTime(value, policy.timeZone) : value,
     );
+    // Which chapters are due together is known only now that their times are valid.
+    problems.push(...checkAssignmentNames(resolved, roster));
+    if (problems.length === 0) return resolved;
+  }
   throw new UsageError(problems.map(([where, problem]) => `${path}: ${where} ${problem}.`).join("\n"));
 }
 
@@ -95,6 +100,11 @@ function describeViolation({ instancePath, message, params, parentSchema }: Erro
   if (params.missingProperty) return [where, `needs a field "${params.missingProperty}"`];
   if (/^overrides.*points$/.test(where))
     return [where, `${message}. To add or subtract points, write "adjust": -5, for example`];
+  if (/^overrides.*chapter$/.test(where))
+    return [
+      where,
+      `${message}. To set the mark for all that is due together, write "assignment": "01+02", for example`,
+    ];
   if (params.allowedValues) return [where, `must be "${params.allowedValues.join('" or "')}"`];
   if (!params.additionalProperty) return [where, String(message)];
   const known = Object.keys(parentSchema?.properties).filter((name) => name !== "$schema");
@@ -222,10 +232,12 @@ function* checkExcusals(policy: GradingPolicy, { students, dropped }: Roster): G
         ];
       const override = policy.overrides?.find(
         (other) =>
-          typeof other.for === "string" && isSameName(other.for, name) && works.includes(other.chapter),
+          typeof other.for === "string" &&
+          isSameName(other.for, name) &&
+          listOverriddenKeys(other).every((key) => works.includes(key)),
       );
       if (override)
-        yield [where, `contradicts the override for ${name} in chapter ${override.chapter}. Keep only one`];
+        yield [where, `contradicts the override for ${name} in ${listTargets(override)}. Keep only one`];
     }
   }
 }
@@ -239,11 +251,10 @@ function* checkExceptions(policy: GradingPolicy, { students, dropped }: Roster):
       const where = `${list}[${index}]`;
       // An adjustment for several students adds to whatever else each of them has.
       const isShared = "adjust" in entry && (listNames(entry.for).length > 1 || entry.for === everyone);
-      for (const chapter of isShared ? [] : listNames(entry.chapter))
+      for (const target of isShared ? [] : listTargets(entry))
         for (const name of listNames(entry.for)) {
-          const key = `${chapter} ${normalizeName(name)}`;
-          if (seen.has(key))
-            yield [where, `is the second one for ${name} in chapter ${chapter}. Keep only one`];
+          const key = `${target} ${normalizeName(name)}`;
+          if (seen.has(key)) yield [where, `is the second one for ${name} in ${target}. Keep only one`];
           seen.add(key);
         }
       const problems = [
@@ -253,6 +264,36 @@ function* checkExceptions(policy: GradingPolicy, { students, dropped }: Roster):
       for (const [field, problem] of problems) yield [where + field, problem];
     }
   }
+}
+
+/** Names what an extension or an override applies to, as in "chapter 05" or "assignment 11+12a". */
+function listTargets({
+  chapter,
+  assignment,
+}: Pick<ExtensionRule, "chapter"> & { readonly assignment?: string }): string[] {
+  return assignment === undefined
+    ? listNames(chapter).map((key) => `chapter ${key}`)
+    : [`assignment ${assignment}`];
+}
+
+function listOverriddenKeys({
+  chapter = "",
+  assignment,
+}: Pick<MarkOverride, "chapter" | "assignment">): string[] {
+  return assignment?.split("+") ?? [chapter];
+}
+
+function* checkAssignmentNames(policy: GradingPolicy, roster: Roster): Generator<Problem> {
+  const named = [...(policy.overrides ?? []).entries()].filter(
+    ([, { assignment }]) => assignment !== undefined,
+  );
+  const names = named.length > 0 ? listAssignmentKeys({ policy, roster }).map((keys) => keys.join("+")) : [];
+  for (const [index, { assignment = "" }] of named)
+    if (!names.includes(assignment))
+      yield [
+        `overrides[${index}].assignment`,
+        `is "${assignment}", which isn't one of the class's assignments: ${names.join(", ")}`,
+      ];
 }
 
 /** Checks that the chapters, students, teams and section of an extension or an override exist. */
@@ -289,14 +330,18 @@ function* checkNames(entry: ExtensionRule, { chapters }: GradingPolicy, roster: 
 }
 
 function* checkOverride({
+  chapter,
+  assignment,
   points,
   adjust,
   reason,
-}: {
+}: Pick<ExtensionRule, "chapter" | "reason"> & {
+  assignment?: string;
   points?: number;
   adjust?: number;
-  reason?: string;
 }): Generator<Problem> {
+  if ((chapter === undefined) === (assignment === undefined))
+    yield ["", 'needs either an "assignment", such as "01+02", or one "chapter", but not both'];
   if ((points === undefined) === (adjust === undefined))
     yield [
       "",

@@ -1,28 +1,29 @@
 /*
  * The durable part of a class folder:
  *
- *     gradebook/05-partitioning/
- *         history.json                     every mark that each student has had
- *         intake.json                      the latest intake table
- *         platform.json                    what Moodle or Canvas states about the assignment (see platform-facts.ts)
- *         released.json                    the time at which the reference solution first appeared in feedback
- *         submissions/ada/
- *             receipt.json                 the deadline at the latest intake, and what it rejected
- *             2027-02-14T2130Z-5f0c81d2/   one submission
- *                 files/ring.ts
- *                 submission.json          its time and origin, written after its files
- *                 explanations.json.gz
- *                 result.json              its report, part by part, written after the explanations
+ *     gradebook/
+ *         intakes.json                         every download that was read, with its uploads (see intake-record.ts)
+ *         exports.json                         the exported numbers, and every change to them (see export-history.ts)
+ *         05-partitioning/
+ *             history.json                     every mark that each student has had for the chapter
+ *             released.json                    the time at which the reference solution first appeared in feedback
+ *             submissions/ada/
+ *                 2027-02-14T2130Z-5f0c81d2/   one submission
+ *                     files/ring.ts
+ *                     submission.json          its time and origin, written after its files
+ *                     explanations.json.gz
+ *                     result.json              its report, part by part, written after the explanations
  *
  * Each installment of a chapter has a folder of its own, such as gradebook/12a-raft/, with everything but the submissions.
  * Those are in the chapter's folder, since they count toward all of its installments.
  *
- * No submission is ever deleted. Every file is replaced atomically, and one that refers to others is written last.
- * The grader can therefore be killed at any moment, and a rerun repeats only the submissions that were in progress.
+ * No submission is ever deleted, but one is listed only while an intake that hasn't been taken back refers to it. Every file
+ * is replaced atomically, and one that refers to others is written last. The grader can therefore be killed at any moment,
+ * and a rerun repeats only the submissions that were in progress.
  */
 
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, sep } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { PartReport } from "#engine/report/json.ts";
@@ -31,11 +32,22 @@ import { UsageError } from "#support/usage-error.ts";
 import type { FailureExplanation } from "../grading/explain-submission.ts";
 import type { Candidate, IntakeRow } from "../intake/types.ts";
 import { getChapterSlug } from "./columns.ts";
-import type { PlatformFacts } from "./platform-facts.ts";
+import {
+  findReceipt,
+  haveSameContents,
+  type IntakeReceipt,
+  type NewIntake,
+  type StoredIntake,
+} from "./intake-record.ts";
+import { readOldIntakes } from "./old-intakes.ts";
 import { normalizeName } from "./roster.ts";
+import { listFolders, readJson, writeJson } from "./store-files.ts";
 
 /** The name of the store within a class folder. */
 export const storeFolder = "gradebook";
+
+/** The version of the rule for points, which is stored with each part's report. Release 2.0 stored none. */
+export const pointsRule = 2;
 
 /** The submitted files of one chapter, keyed by a name such as "ring.ts", or "12-raft/log.ts" in a layer. */
 export type SubmittedFiles = Candidate["files"];
@@ -45,16 +57,8 @@ export interface StoredSubmission extends Omit<Candidate, "files"> {
   /** The name of its folder, which is derived from its time, origin and files. */
   readonly id: string;
   readonly path: string;
-  /** The time at which it was added to the store, in ISO 8601. */
+  /** The time of the first intake that found it, in ISO 8601. */
   readonly receivedAt: string;
-}
-
-/** The circumstances of the latest intake of one submitter's work on a chapter. */
-export interface IntakeReceipt {
-  /** The deadline at the time. It decided which commits were taken, and whether work needed a time. */
-  readonly due: string | undefined;
-  /** The reasons why entries were rejected. */
-  readonly rejections: readonly string[];
 }
 
 /** Everything besides the submitted files that a part's report depends on. The strings are hashes. */
@@ -63,7 +67,7 @@ export interface PartInputs {
   readonly suite: string;
   readonly seedKey: string;
   readonly runs: number;
-  /** The version of the rule for points (see points-rule.ts). Release 2.0 didn't record it. */
+  /** The value of {@link pointsRule}. Release 2.0 didn't record it. */
   readonly pointsRule?: number;
 }
 
@@ -119,40 +123,113 @@ export function hashFiles(files: SubmittedFiles): string {
   return hashJson(Object.entries(files).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
+/** The contents of intakes.json. */
+interface IntakeLog {
+  readonly intakes: readonly StoredIntake[];
+  /** The time of the first intake that still counts, for each submission, by "CHAPTER/SUBMITTER/ID". */
+  readonly receivedTimes: ReadonlyMap<string, string>;
+}
+
+/** Nearly every query needs the log, which grows to megabytes, so each path is parsed again only when its file has changed. */
+const cachedLogs = new Map<string, { readonly version: string; readonly log: IntakeLog }>();
+
+function indexIntakes(intakes: readonly StoredIntake[]): IntakeLog {
+  const receivedTimes = new Map<string, string>();
+  for (const { time, uploads } of intakes.filter(({ takenBackAt }) => !takenBackAt).reverse())
+    for (const { submitter, receipts } of uploads)
+      for (const [column, { submissionIds }] of Object.entries(receipts))
+        for (const id of submissionIds)
+          receivedTimes.set(`${getChapterSlug(column)}/${submitter}/${id}`, time);
+  return { intakes, receivedTimes };
+}
+
 /** Reads and writes the store of a class. Only the holder of the folder's lock may write. */
 export class GradebookStore {
   readonly #path: string;
+  readonly #logPath: string;
+  #oldLog: IntakeLog | undefined;
 
   constructor(classFolder: string) {
     this.#path = join(classFolder, storeFolder);
+    this.#logPath = join(this.#path, "intakes.json");
   }
 
-  /** Lists the chapters and installments that have a folder. */
-  listColumns(): string[] {
-    return listFolders(this.#path);
+  #readLog(): IntakeLog {
+    const stats = statSync(this.#logPath, { throwIfNoEntry: false, bigint: true });
+    if (!stats) {
+      // Releases 2.0 and 2.1 wrote neither file, and this one writes the log first.
+      if (existsSync(join(this.#path, "exports.json")))
+        throw new UsageError(`${displayPath(this.#logPath)} is missing. Restore it from your backup.`);
+      this.#oldLog ??= indexIntakes(
+        readOldIntakes(this.#path).map((intake, i) => ({ number: i + 1, ...intake })),
+      );
+      return this.#oldLog;
+    }
+    const version = [stats.ino, stats.size, stats.ctimeNs].join();
+    const cached = cachedLogs.get(this.#logPath);
+    if (cached?.version === version) return cached.log;
+    const log = indexIntakes(readJson<StoredIntake[]>(this.#logPath) ?? []);
+    cachedLogs.set(this.#logPath, { version, log });
+    return log;
   }
 
-  /** Returns true if submissions have ever been collected for the chapter, which makes it part of the gradebook. */
-  hasChapter(chapter: string): boolean {
-    return existsSync(this.#getHistoryPath(chapter));
+  #writeLog(intakes: readonly StoredIntake[]): void {
+    cachedLogs.delete(this.#logPath);
+    writeJson(this.#logPath, intakes);
   }
 
-  /** Makes a chapter part of the gradebook, even if nobody has submitted it, and keeps its latest intake table. */
-  addChapter(chapter: string, intake: readonly IntakeRow[]): void {
-    writeJson(join(this.#path, chapter, "intake.json"), intake);
-    if (!this.hasChapter(chapter)) this.writeHistory(chapter, []);
+  /** Converts a folder from release 2.0 or 2.1. Whatever is written before that would be taken for the work of that release. */
+  #ensureLog(): void {
+    if (!existsSync(this.#logPath)) this.#writeLog(this.listAllIntakes());
   }
 
-  readIntake(chapter: string): IntakeRow[] {
-    return readJson<IntakeRow[]>(join(this.#path, chapter, "intake.json")) ?? [];
+  /** Returns every intake, oldest first, including those that were taken back. */
+  listAllIntakes(): readonly StoredIntake[] {
+    return this.#readLog().intakes;
   }
 
-  readPlatformFacts(chapter: string): PlatformFacts | undefined {
-    return readJson<PlatformFacts>(join(this.#path, chapter, "platform.json"));
+  /** Returns the intakes that count, oldest first: those that collected a column, or by default all. */
+  listIntakes(column?: string): StoredIntake[] {
+    return this.listAllIntakes().filter(
+      ({ takenBackAt, columns }) => !takenBackAt && (column === undefined || columns.includes(column)),
+    );
   }
 
-  writePlatformFacts(chapter: string, facts: PlatformFacts): void {
-    writeJson(join(this.#path, chapter, "platform.json"), facts);
+  /** Records an intake whose submissions have been added, unless it only repeats the latest one for each of its columns. */
+  addIntake(intake: NewIntake): StoredIntake {
+    const [latest, ...others] = intake.columns.map((column) => this.listIntakes(column).at(-1));
+    if (latest && others.every((other) => other === latest) && haveSameContents(latest, intake))
+      return latest;
+    const all = this.listAllIntakes();
+    const added = { ...intake, number: all.length + 1 };
+    this.#writeLog([...all, added]);
+    return added;
+  }
+
+  /** Makes an intake no longer count. Its record, and its submissions with their results, stay where they are. */
+  takeBackIntake(number: number, now: Date): void {
+    const takenBackAt = now.toISOString();
+    this.#writeLog(
+      this.listAllIntakes().map((intake) => (intake.number === number ? { ...intake, takenBackAt } : intake)),
+    );
+  }
+
+  /** Returns true if an intake has collected a chapter or installment, which makes it part of the gradebook. */
+  hasChapter(column: string): boolean {
+    return this.listIntakes(column).length > 0;
+  }
+
+  /** Returns the table of the latest intake that collected a column. */
+  readIntakeTable(column: string): readonly IntakeRow[] {
+    return this.listIntakes(column).at(-1)?.rows ?? [];
+  }
+
+  /** Returns the receipt of a submitter's latest upload that had work on a column, or was rejected for it. */
+  readReceipt(column: string, submitter: string): IntakeReceipt | undefined {
+    const name = normalizeName(submitter);
+    return this.listIntakes(column)
+      .flatMap((intake) => findReceipt(intake, column, name) ?? [])
+      .at(-1);
   }
 
   /** Returns the time at which a chapter's solution first appeared in feedback, in ISO 8601. */
@@ -165,9 +242,12 @@ export class GradebookStore {
     if (!this.readRelease(chapter)) writeJson(join(this.#path, chapter, "released.json"), now);
   }
 
-  /** Returns the lowercase names of everyone who has handed in a chapter. */
-  listSubmitters(chapter: string): string[] {
-    return listFolders(join(this.#path, chapter, "submissions"));
+  /** Returns the lowercase names of everyone whose upload had work on a column, or was rejected for it. */
+  listSubmitters(column: string): string[] {
+    const uploads = this.listIntakes(column).flatMap((intake) => intake.uploads);
+    return [
+      ...new Set(uploads.flatMap(({ submitter, receipts }) => (receipts[column] ? submitter : []))),
+    ].sort();
   }
 
   /**
@@ -175,45 +255,57 @@ export class GradebookStore {
    * both with and without its time is listed only with it.
    */
   listSubmissions(chapter: string, submitter: string): StoredSubmission[] {
-    const all = this.#listRecords(chapter, submitter);
+    const all = this.listRecords(chapter, submitter);
     return all.filter((stored) => !all.some((other) => givesTimeOf(other, stored)));
   }
 
   /** Returns the submissions that are listed in place of an identical upload without a time. */
   listRedated(chapter: string, submitter: string): StoredSubmission[] {
-    const all = this.#listRecords(chapter, submitter);
+    const all = this.listRecords(chapter, submitter);
     return all.filter((stored) => all.some((other) => givesTimeOf(stored, other)));
   }
 
-  #listRecords(chapter: string, submitter: string): StoredSubmission[] {
-    const folder = this.#getSubmitterPath(getChapterSlug(chapter), submitter);
-    return listFolders(folder).flatMap((id) => {
+  /** Returns every submission that an intake refers to, including those that `listSubmissions` replaces with a dated one. */
+  listRecords(column: string, submitter: string): StoredSubmission[] {
+    const chapter = getChapterSlug(column);
+    const folder = this.#getSubmitterPath(chapter, submitter);
+    const { receivedTimes } = this.#readLog();
+    const all = listFolders(folder).flatMap((id) => {
       const path = join(folder, id);
-      const details = readJson<StoredSubmission>(join(path, "submission.json"));
-      return details ? [{ ...details, chapter: getChapterSlug(chapter), submitter, id, path }] : [];
+      const receivedAt = receivedTimes.get(`${chapter}/${normalizeName(submitter)}/${id}`);
+      const details = receivedAt && readJson<SubmissionSighting>(join(path, "submission.json"));
+      return details ? [{ ...details, chapter, submitter, id, path, receivedAt }] : [];
+    });
+    // Learning the time of a submission doesn't make it a new attempt.
+    return all.map((stored) => {
+      const undated = all.find((other) => other.receivedAt < stored.receivedAt && givesTimeOf(stored, other));
+      return undated ? { ...stored, receivedAt: undated.receivedAt } : stored;
     });
   }
 
-  /** Stores a candidate, unless the same files with the same time and origin are already there. */
-  addSubmission(candidate: Candidate, now: Date): StoredSubmission {
+  /**
+   * Stores a candidate, unless the same files with the same time and origin are already there. It isn't listed until an
+   * intake refers to its ID.
+   */
+  addSubmission(candidate: Candidate): Pick<StoredSubmission, "id" | "path"> {
+    this.#ensureLog();
     const { chapter, submitter, files, submittedAt, origin } = candidate;
     const folder = this.#getSubmitterPath(chapter, submitter);
     // Release 2.0 didn't hash uploads, and passing one of its exports again mustn't duplicate the work.
     const { uploadHash: _, ...unhashed } = origin;
     const oldId = getSubmissionId({ ...candidate, origin: unhashed });
-    const old = readJson<StoredSubmission>(join(folder, oldId, "submission.json"));
+    const old = readJson<SubmissionSighting>(join(folder, oldId, "submission.json"));
     const isOld = old !== undefined && [undefined, origin.uploadHash].includes(old.origin.uploadHash);
     const id = isOld ? oldId : getSubmissionId(candidate);
     const path = join(folder, id);
     const undated = this.listSubmissions(chapter, submitter).find((other) => givesTimeOf(candidate, other));
-    const stored = readJson<StoredSubmission>(join(path, "submission.json"));
-    // Learning the time of a submission doesn't make it a new attempt, and doesn't change its result.
-    const receivedAt = (stored ?? undated)?.receivedAt ?? now.toISOString();
+    const stored = readJson<SubmissionSighting>(join(path, "submission.json"));
     // Only a matching time shows that this is the very upload that 2.0 recorded, so undated work gets no hash.
     const uploadHash = isOld && !submittedAt ? undefined : (origin.uploadHash ?? stored?.origin.uploadHash);
-    const details = { submittedAt, origin: { ...unhashed, ...(uploadHash && { uploadHash }) }, receivedAt };
+    const details = { submittedAt, origin: { ...unhashed, ...(uploadHash && { uploadHash }) } };
     if (!stored) {
       for (const [name, text] of Object.entries(files)) writeFileAtomic(join(path, "files", name), text);
+      // Learning the time of a submission doesn't change its result.
       for (const name of ["explanations.json.gz", "result.json"])
         if (undated && existsSync(join(undated.path, name)))
           writeFileAtomic(join(path, name), readFileSync(join(undated.path, name)));
@@ -225,7 +317,7 @@ export class GradebookStore {
       String(stored.origin.ignored) !== String(origin.ignored)
     )
       writeJson(join(path, "submission.json"), details);
-    return { ...details, chapter, submitter, id, path };
+    return { id, path };
   }
 
   readFiles({ path }: StoredSubmission): SubmittedFiles {
@@ -235,8 +327,18 @@ export class GradebookStore {
     return Object.fromEntries(names.sort().map((name) => [name, readFileSync(join(folder, name), "utf8")]));
   }
 
-  /** Returns the latest result, or undefined if the submission is waiting to be graded. */
-  readResult({ path }: StoredSubmission): StoredResult | undefined {
+  /** Returns the latest result, or undefined if the submission is waiting to be graded, or to be regraded after release 2.0. */
+  readResult(submission: SubmissionFolder): StoredResult | undefined {
+    const result = this.#readAnyResult(submission);
+    return hasOldPoints(result) ? undefined : result;
+  }
+
+  /** Returns whether a submission's result has points from the rule of release 2.0. */
+  hasOldResult(submission: SubmissionFolder): boolean {
+    return hasOldPoints(this.#readAnyResult(submission));
+  }
+
+  #readAnyResult({ path }: SubmissionFolder): StoredResult | undefined {
     try {
       return readJson<StoredResult>(join(path, "result.json"));
     } catch {
@@ -255,19 +357,20 @@ export class GradebookStore {
   }
 
   /** Replaces a submission's result, and its explanations if they are given. */
-  writeResult({ path }: StoredSubmission, result: StoredResult, explanations?: PartExplanations): void {
+  writeResult({ path }: SubmissionFolder, result: StoredResult, explanations?: PartExplanations): void {
     if (explanations)
       writeFileAtomic(join(path, "explanations.json.gz"), gzipSync(JSON.stringify(explanations)));
     writeJson(join(path, "result.json"), result);
   }
 
-  /** Returns what the latest intake that had anything from a submitter noted about them. */
-  readReceipt(chapter: string, submitter: string): IntakeReceipt | undefined {
-    return readJson<IntakeReceipt>(join(this.#getSubmitterPath(chapter, submitter), "receipt.json"));
+  /** Returns the contents of exports.json, whose format belongs to export-history.ts. */
+  readExportHistory<History>(): History | undefined {
+    return readJson<History>(join(this.#path, "exports.json"));
   }
 
-  writeReceipt(chapter: string, submitter: string, receipt: IntakeReceipt): void {
-    writeJson(join(this.#getSubmitterPath(chapter, submitter), "receipt.json"), receipt);
+  writeExportHistory(history: unknown): void {
+    this.#ensureLog();
+    writeJson(join(this.#path, "exports.json"), history);
   }
 
   /** Returns the entries of a chapter's history.json, whose format belongs to history.ts. */
@@ -286,6 +389,12 @@ export class GradebookStore {
   #getSubmitterPath(chapter: string, submitter: string): string {
     return join(this.#path, chapter, "submissions", normalizeName(submitter));
   }
+}
+
+type SubmissionFolder = Pick<StoredSubmission, "path">;
+
+function hasOldPoints(result: StoredResult | undefined): boolean {
+  return result?.parts.some(({ inputs }) => inputs.pointsRule !== pointsRule) ?? false;
 }
 
 function getSubmissionId({ files, submittedAt, origin }: Candidate): string {
@@ -318,23 +427,4 @@ export function mayGiveTimeOf(
 function givesTimeOf(dated: SubmissionSighting, undated: StoredSubmission): boolean {
   const { uploadHash } = undated.origin;
   return uploadHash !== undefined && uploadHash === dated.origin.uploadHash && mayGiveTimeOf(dated, undated);
-}
-
-function listFolders(path: string): string[] {
-  const entries = existsSync(path) ? readdirSync(path, { withFileTypes: true }) : [];
-  return entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).sort();
-}
-
-function readJson<Value>(path: string): Value | undefined {
-  if (!existsSync(path)) return undefined;
-  const text = readFileSync(path, "utf8");
-  try {
-    return JSON.parse(text) as Value;
-  } catch {
-    throw new UsageError(`${displayPath(path)} is damaged. Restore it from your backup.`);
-  }
-}
-
-function writeJson(path: string, value: unknown): void {
-  writeFileAtomic(path, `${JSON.stringify(value, null, 1)}\n`);
 }

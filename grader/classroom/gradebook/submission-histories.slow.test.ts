@@ -9,9 +9,10 @@ import { gradeClass } from "../grading/batch.ts";
 import type { JobRunner } from "../grading/job.ts";
 import { TestClass } from "../grading/test-class.ts";
 import { samplePart } from "../reports/sample-gradebook.ts";
-import { listWarnings, storeIntake, updateGradebook } from "./build-gradebook.ts";
+import { storeIntake, updateGradebook } from "./build-gradebook.ts";
 import type { GradingPolicy } from "./policy.ts";
 import { hashJson, storeFolder } from "./store.ts";
+import { listWarnings } from "./warnings.ts";
 
 const day = (number: number) => new Date(Date.parse("2027-02-14T12:00:00Z") + number * 86_400_000);
 const at = (number: number) => day(number).toISOString().replace(".000", "");
@@ -200,7 +201,7 @@ async function checkHistory(history: TermEvent[], graceDays: number, maxAttempts
   for (const event of history) {
     const records = listRecords();
     const undated = term.collections.filter((one) => one.statedDay === undefined && !term.isDated(one));
-    const { points, changes } = await term.play(event);
+    const { points, changes, gradebook } = await term.play(event);
     const isRegraded = event.type === "regrade" && !event.fails;
     const isRedated = undated.some((one) => term.isDated(one));
     // An extension of one installment can leave it unknown whether its undated work met the other's deadline.
@@ -220,12 +221,14 @@ async function checkHistory(history: TermEvent[], graceDays: number, maxAttempts
     }
     expect(listRecords(), "every submission is kept").toEqual(expect.arrayContaining(records));
     for (const { key } of columns.filter((_, i) => points[i] !== before[i])) {
-      const { mark } = changes.find(({ mark }) => mark.chapter === `${key}-counter`) ?? {};
+      const mark = gradebook.rows[0]?.marks.find(({ chapter }) => chapter === `${key}-counter`);
       const reasons = mark?.history.at(-1)?.reasons ?? [];
       expect(reasons, "each change is listed with its reason").not.toEqual([]);
-      expect(reasons).not.toContain("submission removed");
+      expect(mark?.history.at(-1)?.points ?? 0).toBe(mark?.points ?? 0);
+      expect(reasons).not.toContain("submission taken back");
       if (event.type === "extend") expect(reasons).not.toContain("new submission");
     }
+    for (const { reasons } of changes) expect(reasons).not.toContain("class.json changed");
     before = points;
   }
 }

@@ -5,8 +5,8 @@ import { projectRoot } from "#engine/course/paths.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { writeFiles } from "../intake/test-exports.ts";
 import { initClassFolder, readClassFolder } from "./class-folder.ts";
-import { GradebookStore } from "./store.ts";
 import { assertSameTerm, recordTerm } from "./term.ts";
+import { addTestIntake, first } from "./test-class.ts";
 
 const scratch = createTestFolder();
 
@@ -37,10 +37,10 @@ test("a secret that is copied to a later term is refused, but a deadline may sli
 
 test("a gradebook from an earlier term is refused even if its secret has no note, until the instructor adds one", () => {
   const { path } = openClass("reused", "2026-09-06");
-  new GradebookStore(path).writeReceipt("01-first-node", "ada", {
-    due: "2026-09-06T23:59:00Z",
-    rejections: [],
-  });
+  const receipts = {
+    [first]: { due: "2026-09-06T23:59:00Z", submissionIds: [], rejections: ["It is empty."] },
+  };
+  addTestIntake(path, [first], { uploads: [{ submitter: "ada", receipts }] });
   const reused = openClass("reused", "2027-01-17");
   expect(() => assertSameTerm(reused)).toThrow(
     /gradebook seems to come from an earlier term.*"# First deadline: 2027-01-17"/s,

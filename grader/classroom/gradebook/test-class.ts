@@ -1,13 +1,15 @@
 /* A small class for the gradebook's tests. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "csv-parse/sync";
 import { projectRoot } from "#engine/course/paths.ts";
 import { writeFiles } from "../intake/test-exports.ts";
 import type { Candidate } from "../intake/types.ts";
-import { samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
+import { sampleInputs, samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
 import { updateGradebook } from "./build-gradebook.ts";
 import { readClassFolder } from "./class-folder.ts";
+import type { NewIntake } from "./intake-record.ts";
 import { GradebookStore } from "./store.ts";
 
 /** The deadline of both chapters. */
@@ -30,6 +32,16 @@ export const policy = {
   },
 };
 
+/** Records an intake in a class's folder, which needn't have its settings yet. By default, it found nothing. */
+export function addTestIntake(
+  path: string,
+  columns: readonly string[],
+  fields: Partial<NewIntake> = {},
+): void {
+  const empty = { time: afterDue(-30).toISOString(), source: "", uploads: [], rows: [], platformFacts: {} };
+  new GradebookStore(path).addIntake({ ...empty, columns, ...fields });
+}
+
 /** Returns the functions that fill a class's folder and read its reports. */
 export function openTestClass(path: string) {
   /** Stores work that earns `points` out of 10, and that was submitted and collected some days after the deadline. */
@@ -41,21 +53,20 @@ export function openTestClass(path: string) {
     collectedDays = days,
     origin: Candidate["origin"] = { platform: "folder", entries: [submitter] },
   ): void {
+    const submittedAt = afterDue(days).toISOString();
+    const candidate = { submitter, chapter, origin, submittedAt, files: { "a.ts": `${points}` } };
     const store = new GradebookStore(path);
-    const candidate = {
-      submitter,
-      chapter,
-      origin,
-      submittedAt: afterDue(days).toISOString(),
-      files: { "a.ts": `${points}` },
-    };
-    const inputs = { grader: "", suite: "", seedKey: "", runs: 1 };
-    const part = { report: { ...samplePart("01.1", [""]), points }, inputs, usedExports: [], codeHash: "" };
-    store.writeResult(store.addSubmission(candidate, afterDue(collectedDays)), {
+    const stored = store.addSubmission(candidate);
+    const report = { ...samplePart("01.1", [""]), points };
+    store.writeResult(stored, {
       filesHash: "",
-      parts: [part],
+      parts: [{ report, inputs: sampleInputs, usedExports: [], codeHash: "" }],
     });
-    store.addChapter(chapter, []);
+    const receipts = { [chapter]: { due, submissionIds: [stored.id], rejections: [] } };
+    addTestIntake(path, [chapter], {
+      time: afterDue(collectedDays).toISOString(),
+      uploads: [{ submitter, receipts }],
+    });
   }
 
   async function update(

@@ -79,7 +79,8 @@ export class DrillClass extends TestClass {
         timesGraded: this.#versions.get(login)?.size,
       };
       const isIntact =
-        isDeepStrictEqual(actual, expected) && rows[i]?.points === expected.history.at(-1)?.[0];
+        isDeepStrictEqual(actual, expected) &&
+        rows[i]?.assignmentMarks[0]?.points === expected.history.at(-1)?.[0];
       return isIntact
         ? []
         : [`${login}: expected ${JSON.stringify(expected)}, got ${JSON.stringify(actual)}`];

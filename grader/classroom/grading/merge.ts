@@ -2,19 +2,12 @@ import { displayPath } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { type ClassFolder, readClassFolder } from "../gradebook/class-folder.ts";
 import { getChapterSlug, listChapterColumns } from "../gradebook/columns.ts";
-import { mergeFacts } from "../gradebook/platform-facts.ts";
-import {
-  assertNoOldMarks,
-  forgetFailedRegrades,
-  hasNewPoints,
-  readRuleState,
-} from "../gradebook/points-rule.ts";
-import { listSubmitters } from "../gradebook/roster.ts";
+import { haveSameContents } from "../gradebook/intake-record.ts";
 import { GradebookStore, hashJson } from "../gradebook/store.ts";
 import { isUpToDate, listTargets } from "./batch.ts";
 
 /**
- * Copies the submissions and results from copies of a class folder, in which shards were graded. A result is taken only
+ * Copies the intakes, submissions and results from copies of a class folder, in which shards were graded. A result is taken only
  * if grading here would reproduce it, so a shard with another secret or other suites can't change a mark. If a shard
  * failed to regrade a submission, the reason is added to the result that is already here.
  *
@@ -31,22 +24,10 @@ export async function mergeShards(folder: ClassFolder, shardFolders: readonly st
       `${displayPath(path)} has no results for this class. Pass the class folders of the machines that ran --shard.`,
     );
   });
-  const stores = shards.map(({ shard }) => shard);
-  assertNoOldMarks(
-    folder,
-    folder.chapters.filter((chapter) => addsWorkWithoutRegrade(folder, stores, chapter)),
-  );
   const store = new GradebookStore(folder.path);
-  for (const { shard, chapters } of shards)
-    for (const chapter of chapters) {
-      const facts = mergeFacts(store.readPlatformFacts(chapter), shard.readPlatformFacts(chapter));
-      if (facts) store.writePlatformFacts(chapter, facts);
-    }
-  // The facts may define teams.
+  for (const { shard } of shards) copyIntakes(shard, store);
+  // The intakes may define teams.
   const { roster } = readClassFolder(folder.path, folder.root);
-  for (const chapter of folder.chapters)
-    if (shardFolders.some((path) => readRuleState({ ...folder, roster, path }, chapter).rule !== "old"))
-      forgetFailedRegrades({ ...folder, roster }, chapter);
   const counts: number[] = [];
   for (const { shard, chapters } of shards) {
     let count = 0;
@@ -54,13 +35,11 @@ export async function mergeShards(folder: ClassFolder, shardFolders: readonly st
       ...new Set(chapters.map(getChapterSlug)),
     ])) {
       const { chapter, submitter } = target;
-      for (const column of listChapterColumns(folder.policy, [chapter])) {
-        const receipt = shard.readReceipt(column, submitter.name);
-        if (receipt) store.writeReceipt(column, submitter.name, receipt);
-      }
+      const copies = store.listSubmissions(chapter, submitter.name);
       for (const original of shard.listSubmissions(chapter, submitter.name)) {
+        const copy = copies.find(({ id }) => id === original.id);
+        if (!copy) continue;
         const files = shard.readFiles(original);
-        const copy = store.addSubmission({ ...original, files }, new Date(original.receivedAt));
         const theirs = shard.readResult(original);
         const ours = store.readResult(copy);
         const isFirstFailure = ours === undefined && theirs?.parts.length === 0;
@@ -75,27 +54,26 @@ export async function mergeShards(folder: ClassFolder, shardFolders: readonly st
         count++;
       }
     }
-    for (const chapter of chapters) store.addChapter(chapter, shard.readIntake(chapter));
     counts.push(count);
   }
   return counts;
 }
 
-/** Returns whether shards bring new work or first results for a chapter, but have regraded none of the work that has points. */
-function addsWorkWithoutRegrade(
-  { path, roster }: ClassFolder,
-  shards: readonly GradebookStore[],
-  chapter: string,
-): boolean {
-  const store = new GradebookStore(path);
-  let addsWork = false;
-  for (const { name } of listSubmitters(roster, chapter))
-    for (const shard of shards)
-      for (const theirs of shard.listSubmissions(chapter, name)) {
-        const ours = store.listSubmissions(chapter, name).find(({ id }) => id === theirs.id);
-        const isOnNewRule = hasNewPoints(shard.readResult(theirs));
-        if (isOnNewRule && ours && store.readResult(ours)?.parts.length) return false;
-        addsWork ||= isOnNewRule || !ours;
-      }
-  return addsWork;
+/** Adds a shard's new intakes. Every shard reads the whole download, so all but the first usually have none. */
+function copyIntakes(shard: GradebookStore, store: GradebookStore): void {
+  for (const intake of shard.listIntakes()) {
+    // A shard that was copied before an intake was taken back mustn't bring it back.
+    const isKnown = store
+      .listAllIntakes()
+      .some(
+        (ours) => haveSameContents(ours, intake) && (!ours.takenBackAt || ours.takenBackAt > intake.time),
+      );
+    if (isKnown) continue;
+    for (const { submitter, receipts } of intake.uploads)
+      for (const [column, { submissionIds }] of Object.entries(receipts))
+        for (const original of shard.listRecords(column, submitter))
+          if (submissionIds.includes(original.id))
+            store.addSubmission({ ...original, files: shard.readFiles(original) });
+    store.addIntake(intake);
+  }
 }

@@ -88,7 +88,7 @@ describeConfined("a class on Moodle", () => {
       "class.json": JSON.stringify({ ...policy, overrides, drafts: "ignore" }),
     });
     expect(await grade([])).toMatch(
-      /1 earlier mark changed:\n.*draft@.* 50 → \w+ \(drafts no longer count\)/,
+      /earlier marks changed:\n.*draft@.* 50 → \w+ \(drafts no longer count\)\n.*, exam: 7 → none/,
     );
     expect(readMarks("gradebook.csv", 5)).toEqual({ ...marks, draft: 0, prof: 0 });
     // The marks of an individual assignment mustn't move to a group unnoticed.

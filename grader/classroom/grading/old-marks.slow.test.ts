@@ -67,76 +67,46 @@ beforeAll(async () => {
 beforeEach(() => void copyClass("original", "class"));
 afterAll(() => course.close());
 
-test.each(["late", "late --shard=1/2", "--regrade --only=ada", "late --regrade --only=cy", "--fresh"])(
-  "class grade %s stops before it stores anything, and offers both choices",
+test.each(["grade", "grade late", "grade late --shard=1/2", "grade --regrade --only=ada", "undo 1"])(
+  "class %s stops before it stores anything, and asks for a regrade",
   async (args) => {
     const before = readStore();
-    const { status, output } = await course.run(`class grade ${args} --class=class`);
-    expect(output).toMatch(/--chapters=91\s+--regrade.*Finishing\s+a\s+term/s);
+    const { status, output } = await course.run(`class ${args} --class=class`);
+    expect(output).toMatch(/release\s+2\.0.*--regrade.*Finishing\s+a\s+term/s);
     expect(status).toBe(2);
     expect(readStore()).toEqual(before);
   },
 );
 
-test("old marks are still published, while work that was left ungraded waits for the regrade", async () => {
-  submit("cy");
-  expect((await course.run("class grade --class=class")).output).toContain("No more work on it is graded");
-  expect(await readPoints()).toEqual([2, 2, undefined]);
-  expect(readFeedback()).toContain("In release 2.0, only the tests up to step 1 counted");
-  expect(readFeedback()).not.toContain("quarter");
-});
-
 describeConfined("an interrupted regrade", () => {
   test("publishes nothing until it is finished", async () => {
     await regrade("ada");
-    await expect(readPoints()).rejects.toThrow("regrade the rest");
-    const before = readStore();
-    expect((await course.run("class grade late --class=class")).output).toMatch(/regrade\s+the\s+rest/);
-    expect(readStore()).toEqual(before);
+    await expect(readPoints()).rejects.toThrow("until you regrade");
     expect((await course.run("class grade late --regrade --class=class")).status).toBe(0);
     expect(await readPoints()).toEqual([5, 5, 10]);
     expect(readFeedback()).toContain("quarter");
   });
 });
 
-test("a failed regrade keeps the old points only while nobody has new ones", async () => {
-  await regrade("bob", course.folder, crash);
-  expect(await readPoints()).toEqual([2, 2, undefined]);
+test("work whose regrade fails has no mark, and is tried again", async () => {
   await regrade("ada");
-  await expect(readPoints(), "the retry hasn't reached Bob").rejects.toThrow("regrade the rest");
   await regrade("bob", course.folder, crash);
   expect(await readPoints()).toEqual([5, undefined, undefined]);
-  expect(listProblems(await readGradebook(course.folder))).toEqual([
-    expect.stringContaining("no longer count"),
-  ]);
-});
-
-test("a merge refuses new work, and publishes a regrade only once it has every shard", async () => {
-  const mergeShard = async (login: string) => {
-    const shard = copyClass("original", "shard");
-    submit(login, shard);
-    await regrade(login, shard);
-    await mergeShards(course.folder, [shard.path]);
-  };
-  const before = readStore();
-  await expect(mergeShard("cy")).rejects.toThrow("two choices");
-  expect(readStore()).toEqual(before);
-  await mergeShard("ada");
-  await expect(readPoints()).rejects.toThrow("regrade the rest");
-  await mergeShard("bob");
+  expect(listProblems(await readGradebook(course.folder))).toEqual([expect.stringContaining("It crashed.")]);
+  await gradeClass(course.folder, { chapters: [chapter], jobs: 1, run: runTests });
   expect(await readPoints()).toEqual([5, 5, undefined]);
 });
 
-test("a merge takes a shard's failure, but not one from an earlier attempt or with other settings", async () => {
-  await regrade("bob", course.folder, crash);
-  const first = copyClass("class", "first");
-  const second = copyClass("class", "second");
-  await regrade("ada", first);
-  await regrade("bob", { ...second, policy: { ...second.policy, runs: 77 } }, crash);
-  await mergeShards(course.folder, [first.path, second.path]);
-  await expect(readPoints()).rejects.toThrow("regrade the rest");
-  await regrade("bob", second, crash);
-  expect(await mergeShards(course.folder, [second.path, first.path])).toEqual([1, 0]);
+test("a merge publishes a regrade only once it has every shard, including one that failed", async () => {
+  const mergeShard = async (login: string, run: JobRunner) => {
+    const shard = copyClass("original", "shard");
+    await regrade(login, shard, run);
+    await mergeShards(course.folder, [shard.path]);
+  };
+  await mergeShard("ada", runTests);
+  await expect(readPoints()).rejects.toThrow("until you regrade");
+  await mergeShard("bob", crash);
   expect(await readPoints()).toEqual([5, undefined, undefined]);
-  expect(listProblems(await readGradebook(course.folder))).toEqual([expect.stringContaining("It crashed.")]);
+  await mergeShard("bob", runTests);
+  expect(await readPoints()).toEqual([5, 5, undefined]);
 });

@@ -37,7 +37,8 @@ function createClass() {
       .concat(course.read("class/reports/moodle/91-counter.csv"))
       .join();
   };
-  const readPoints = async () => (await readGradebook(course.folder)).rows.map(({ points }) => points);
+  const readPoints = async () =>
+    (await readGradebook(course.folder)).rows.map(({ marks }) => marks[0]?.points);
   return { course, graded, practice, retry, submit, readPoints };
 }
 

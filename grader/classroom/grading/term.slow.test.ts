@@ -42,11 +42,11 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   term.upload("week1", "cy", "91", { ...counter, "counter (1).ts": "// Newer.", "add.js": "" });
   const dryRun = await gradeClass("week1 --chapters=91 --on-time --dry-run");
   const wrongChapter = await term.run("class grade week1 --class=class --chapters=92 --on-time");
-  expect(dryRun).toContain("2 taken");
-  expect(wrongChapter).toEqual({ status: 2, output: expect.stringContaining("Nothing was taken") });
+  expect(dryRun).toMatch(/2 taken.*3 marks would change:.*ada, assignment 91: none → 20/s);
+  expect(wrongChapter).toEqual({ status: 2, output: expect.stringContaining("Nothing was stored") });
   expect(existsSync(join(term.path, "class/gradebook"))).toBe(false);
   let output = await gradeClass("week1 --chapters=91 --on-time");
-  expect(output).toMatch(/^ada +20 +20\nbob +0 +0 +missing\ncy +10 +10$/m);
+  expect(output).toMatch(/^ada +20\nbob +0 +missing\ncy +10$/m);
   expect(term.read("class/reports/91-counter/feedback/cy/91-feedback.html")).toMatch(
     /Ignored \S*counter \(1\)\.ts.*Ignored \S*add\.js/,
   );
@@ -59,8 +59,8 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   term.write("times.csv", times.join("\n"));
   output = await gradeClass("week2 --chapters=91,92 --times=times.csv");
   expect(output).toContain("Chapter 92: add.ts; 2024-03-01T23:59:20+01:00 from");
-  expect(output).toContain("1 earlier mark changed:\n  bob, chapter 91: missing → 16 (new submission)\n");
-  expect(output).toMatch(/^ada +20 +10 +30$/m);
+  expect(output).toContain("1 earlier mark changed:\n  bob, assignment 91: 0 → 16 (new submission)\n");
+  expect(output).toMatch(/^ada +20 +10$/m);
 
   term.upload("week3", "red", "93", { ...add, ...counter });
   term.upload("week3", "cy", "93", add);
@@ -87,10 +87,11 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
     );
   const before = listFiles();
   expect(await gradeClass("--regrade --dry-run")).toContain(`
-3 marks would change:
-     +4  bob, chapter 91: 16 → 20 (extension until 2024-02-04T12:00:00Z)
-   +7.5  cy, chapter 92: missing → 7.5 (override: Oral exam.)
-    +10  ada, chapter 91: 20 → 30 (suite of 91.1 changed)
+4 marks would change:
+         cy, assignment 93: none → 10 (all of its marks are in)
+     +4  bob, assignment 91: 16 → 20 (extension until 2024-02-04T12:00:00Z)
+   +7.5  cy, assignment 92: 0 → 7.5 (override: Oral exam.)
+    +10  ada, assignment 91: 20 → 30 (suite of 91.1 changed)
 `);
   expect(listFiles()).toEqual(before);
   output = await gradeClass("--regrade");
@@ -102,21 +103,22 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
     "cy, chapter 93: graded 93.1, 93.2, 93.3",
   ]);
   expect(output).toContain(`
-Student  91 (30)  92 (15)  93 (15)  Total
-ada           30       10       15     55  93: team red
-bob           20        0       15     35  91: extension; 92: missing; 93: team red
-cy            10      7.5       10   27.5  92: missing, override
+Student  91 (30)  92 (15)  93 (15)
+ada           30       10       15  93: team red
+bob           20        0       15  91: extension; 92: missing; 93: team red
+cy            10      7.5       10  92: missing, override
 
-3 earlier marks changed:
-  ada, chapter 91: 20 → 30 (suite of 91.1 changed)
-  bob, chapter 91: 16 → 20 (extension until 2024-02-04T12:00:00Z)
-  cy, chapter 92: missing → 7.5 (override: Oral exam.)
+4 earlier marks changed:
+  ada, assignment 91: 20 → 30 (suite of 91.1 changed)
+  bob, assignment 91: 16 → 20 (extension until 2024-02-04T12:00:00Z)
+  cy, assignment 92: 0 → 7.5 (override: Oral exam.)
+  cy, assignment 93: none → 10 (all of its marks are in)
 `);
   const { rows } = await readGradebook(term.folder);
   expect(rows[1]?.marks[0]?.history.map(({ points }) => points)).toEqual([0, 16, 20]);
   const table = term.read("class/reports/gradebook.csv");
   expect(table).toMatch(
-    /^ada,Ada Lovelace,,,55,30,.*\r\nbob,Bob Taylor,,,35,20,.*\r\ncy,Cy Young,,,27.5,10,/m,
+    /^ada,Ada Lovelace,,,30,10,15,30,.*\r\nbob,Bob Taylor,,,20,0,15,20,.*\r\ncy,Cy Young,,,10,7.5,10,10,/m,
   );
   expect(term.read("class/reports/canvas/92-counter.csv")).toContain("Cy Young,,,cy,,7.5");
 

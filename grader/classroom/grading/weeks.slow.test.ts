@@ -38,13 +38,13 @@ describeConfined("a chapter in two installments", () => {
     expect((await course.run("class grade week1 --class=class --chapters=91")).output).toContain(
       "as in --chapters=91a",
     );
-    expect(await grade("week1 --chapters=91a")).toMatch(/^ada +10 +10\nbob +0 +0 +missing$/m);
+    expect(await grade("week1 --chapters=91a")).toMatch(/^ada +10\nbob +0 +missing$/m);
     expect(existsSync(join(course.path, "class/reports/canvas/91b-counter.csv"))).toBe(false);
     expect(await grade("week2 --chapters=91b")).toMatch(
-      /^ada +10 +5 +15\nbob +0 +0 +0 +91a: missing$.*Chapter 91a: the work of bob/ms,
+      /^ada +10 +5\nbob +0 +0 +91a: missing$.*Chapter 91a: the work of bob/ms,
     );
     course.write("times.csv", "login,time\nbob,2024-02-03T12:00:00Z");
-    expect(await grade("week2 --chapters=91b --times=times.csv")).toContain("bob, chapter 91a: missing → 8");
+    expect(await grade("week2 --chapters=91b --times=times.csv")).toContain("bob, assignment 91a: 0 → 8");
     const listRecipients = (key: string) => [
       ...new Set(course.read(`class/reports/${key}-counter/canvas-feedback.zip`).match(/[a-z]{3}_\d_\d\d/g)),
     ];
@@ -87,11 +87,11 @@ describeConfined("a chapter in two installments", () => {
         readOutputSync("git", [...settings, ...args], { cwd: join(course.path, "repos/ada"), env });
     };
     commit(1, offByOne);
-    expect(await grade("repos --chapters=91a")).toMatch(/^ada +5 +5$/m);
+    expect(await grade("repos --chapters=91a")).toMatch(/^ada +5$/m);
     commit(2, add);
     commit(3, { "add.ts": `${add["add.ts"]}// Done.\n` });
     commit(4, offByOne);
     commit(8, { ...offByOne, ...counter });
-    expect(await grade("repos --chapters=91b")).toMatch(/^ada +9 +5 +14/m);
+    expect(await grade("repos --chapters=91b")).toMatch(/^ada +9 +5\b/m);
   });
 });

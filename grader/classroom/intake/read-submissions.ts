@@ -17,7 +17,7 @@ import {
 } from "./select-files.ts";
 import { toPrintable } from "./table.ts";
 import { listTimeRecords, readTimes, type SubmissionTimes } from "./times.ts";
-import type { Intake, IntakeOptions, IntakeRow } from "./types.ts";
+import type { Intake, IntakeOptions, IntakeRejection, IntakeRow } from "./types.ts";
 
 /** A folder or zip archive, with the entries to read from it. */
 interface OpenedExport {
@@ -44,7 +44,8 @@ export async function readSubmissions(options: IntakeOptions): Promise<Intake> {
   const submitters = [...enrolled, ...dropped];
   const times = readTimes(options, enrolled);
   const catalog = readChapterCatalog(options.root, options.chapters);
-  const outcomes: SubmissionOutcome[] = [];
+  const outcomes: ExportOutcome[] = [];
+  const otherChapters = new Map<string, string[]>();
   const rows: IntakeRow[] = [];
   const sources: OpenedExport[] = [];
   for (const path of options.exports) sources.push(await openExport(path, submitters, times));
@@ -62,17 +63,16 @@ export async function readSubmissions(options: IntakeOptions): Promise<Intake> {
         if (error instanceof SubmissionError) return error;
         throw error;
       });
-      outcomes.push(judgeSubmission(entries, result, options, times));
+      const outcome = judgeSubmission(entries, result, options, times);
+      outcomes.push({ ...outcome, source });
+      const { name } = (entries[0] as ClaimedEntry).submitter;
+      const others = result instanceof SubmissionError ? undefined : result.otherChapters;
+      if (others && others.length + outcome.candidates.length > 0)
+        otherChapters.set(name, [...(otherChapters.get(name) ?? []), ...others]);
     }
   }
   const candidates = outcomes.flatMap((outcome) => outcome.candidates);
-  const isFor = (submitter: string, chapter: string) => (other: { submitter: string; chapter: string }) =>
-    other.submitter === submitter && other.chapter === chapter;
-  const rejections = outcomes
-    .flatMap((outcome) => outcome.rejections)
-    .filter(({ submitter, chapter }, index, all) => all.findIndex(isFor(submitter, chapter)) === index)
-    .filter(({ submitter, chapter }) => !candidates.some(isFor(submitter, chapter)))
-    .map((rejection) => ({ ...rejection, reason: toPrintable(rejection.reason) }));
+  const rejections = listOpenRejections(outcomes);
   rows.unshift(...outcomes.flatMap((outcome) => outcome.rows));
   for (const { name } of enrolled) {
     const missing = options.chapters.filter(
@@ -86,7 +86,30 @@ export async function readSubmissions(options: IntakeOptions): Promise<Intake> {
     entry: toPrintable(row.entry),
     details: [...new Set(row.details)].slice(0, 40).map(toPrintable),
   }));
-  return { candidates, rejections, rows: printableRows };
+  return { candidates, rejections, rows: printableRows, otherChapters };
+}
+
+/** The outcome of one submission, with the export that it was in. */
+interface ExportOutcome extends SubmissionOutcome {
+  readonly source: OpenedExport;
+}
+
+const isFor = (submitter: string, chapter: string) => (other: { submitter: string; chapter: string }) =>
+  other.submitter === submitter && other.chapter === chapter;
+
+/** Returns one rejection for each submitter and chapter, unless other work on it or a readable upload in another export settles it. */
+function listOpenRejections(outcomes: readonly ExportOutcome[]): IntakeRejection[] {
+  const isSettled = ({ submitter, chapter }: IntakeRejection, source: OpenedExport) =>
+    outcomes.some((other) => {
+      if (other.candidates.some(isFor(submitter, chapter))) return true;
+      const isReadable =
+        other.candidates[0]?.submitter === submitter && !other.rejections.some(isFor(submitter, chapter));
+      return isReadable && other.source !== source;
+    });
+  return outcomes
+    .flatMap(({ rejections, source }) => rejections.filter((rejection) => !isSettled(rejection, source)))
+    .filter(({ submitter, chapter }, index, all) => all.findIndex(isFor(submitter, chapter)) === index)
+    .map((rejection) => ({ ...rejection, reason: toPrintable(rejection.reason) }));
 }
 
 /** An entry has one owner, so chapters can be read together only if their teams are the same. */

@@ -32,7 +32,7 @@ const maxArchives = 40;
 export async function readUpload(
   entries: readonly UploadEntry[],
   catalog: ChapterCatalog,
-): Promise<{ works: SelectedWork[]; notes: EntryNote[]; uploadHash: string }> {
+): Promise<{ works: SelectedWork[]; notes: EntryNote[]; uploadHash: string; otherChapters: string[] }> {
   const fingerprints: string[] = [];
   const notes: EntryNote[] = [];
   const trees: UploadedFile[][] = [];
@@ -91,7 +91,24 @@ export async function readUpload(
     if (own.some((file) => used.has(file))) notes.push(...noteOtherChapters(entry, own, catalog));
   }
   const uploadHash = hashContent(JSON.stringify(fingerprints.sort()));
-  return { works: selection.works, notes: [...notes, ...selection.notes], uploadHash };
+  const otherChapters = await listOtherChapters(trees, catalog);
+  return { works: selection.works, notes: [...notes, ...selection.notes], uploadHash, otherChapters };
+}
+
+/** Returns the chapters that have work in the upload, but aren't being collected. They may show that it is for another deadline. */
+async function listOtherChapters(
+  trees: readonly UploadedFile[][],
+  catalog: ChapterCatalog,
+): Promise<string[]> {
+  const chapters = Object.keys(catalog.stubs).filter((slug) => !catalog.chapters.includes(slug));
+  // Several chapters may have a loose file's name, so only a chapter's own folder is evidence.
+  const isInChapter = ({ path }: UploadedFile) =>
+    chapters.some((slug) => rankLocation(path, slug, catalog) < 2);
+  const { works } = await selectFiles(
+    trees.map((tree) => tree.filter(isInChapter)),
+    { ...catalog, chapters },
+  );
+  return works.filter(({ edited }) => edited.length > 0).map(({ chapter }) => chapter);
 }
 
 const hashContent = (content: Buffer | string) => createHash("sha256").update(content).digest("hex");

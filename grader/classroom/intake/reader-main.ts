@@ -104,14 +104,14 @@ async function handle(request: ReaderRequest): Promise<ExportListing | ReaderRes
     };
     return { name, isFolder, list };
   });
-  const { works, notes, uploadHash } = await readUpload(entries, request.catalog);
+  const { works, notes, uploadHash, otherChapters } = await readUpload(entries, request.catalog);
   const described = works.map(({ sources, edited, ...work }) => {
     const entries = new Set((edited.length > 0 ? edited : sources).map(({ entry }) => entry));
     const text = `Its files for chapter ${work.chapter.slice(0, 2)} are unchanged stubs.`;
     notes.push(...sources.filter(({ entry }) => !entries.has(entry)).map(({ entry }) => ({ entry, text })));
     return { ...work, uploadHash, entries: [...entries] };
   });
-  return { works: described, notes };
+  return { works: described, notes, otherChapters };
 }
 
 handle(JSON.parse(readFileSync(0, "utf8")))

@@ -66,4 +66,6 @@ export interface ReaderWork {
 export interface ReaderResult {
   readonly works: readonly ReaderWork[];
   readonly notes: readonly EntryNote[];
+  /** The slugs of the chapters that an upload has work on, but that weren't asked for. A checkout has no such list. */
+  readonly otherChapters?: readonly string[];
 }

@@ -43,25 +43,28 @@ const isListing = ajv.compile<ExportListing>(
 );
 const files = { type: "object", additionalProperties: text, maxProperties: maxSourceFiles };
 const isResult = ajv.compile<ReaderResult>(
-  objectOf({
-    works: listOf(
-      objectOf(
-        { chapter: text, files, entries: { ...listOf(index), minItems: 1 } },
-        {
-          problem: text,
-          uploadHash: { ...text, pattern: "^[0-9a-f]{64}$" },
-          commit: { ...text, pattern: "^[0-9a-f]{40,64}$" },
-          timeMs: { type: "number" },
-        },
+  objectOf(
+    {
+      works: listOf(
+        objectOf(
+          { chapter: text, files, entries: { ...listOf(index), minItems: 1 } },
+          {
+            problem: text,
+            uploadHash: { ...text, pattern: "^[0-9a-f]{64}$" },
+            commit: { ...text, pattern: "^[0-9a-f]{40,64}$" },
+            timeMs: { type: "number" },
+          },
+        ),
       ),
-    ),
-    notes: listOf(
-      objectOf(
-        { entry: index, text },
-        { chapter: text, isFailure: { type: "boolean" }, isIgnored: { type: "boolean" } },
+      notes: listOf(
+        objectOf(
+          { entry: index, text },
+          { chapter: text, isFailure: { type: "boolean" }, isIgnored: { type: "boolean" } },
+        ),
       ),
-    ),
-  }),
+    },
+    { otherChapters: listOf(text) },
+  ),
 );
 
 const failures = {

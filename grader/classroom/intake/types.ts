@@ -90,4 +90,6 @@ export interface Intake {
   readonly candidates: readonly Candidate[];
   readonly rejections: readonly IntakeRejection[];
   readonly rows: readonly IntakeRow[];
+  /** For each submitter with a readable upload, the slugs of the chapters that it has work on, but wasn't read for. */
+  readonly otherChapters?: ReadonlyMap<string, readonly string[]>;
 }

@@ -7,7 +7,15 @@ import { pluralize } from "#lib/text";
 import { getChapterSlug, getColumnKey, isInstallment } from "../gradebook/columns.ts";
 import type { GradebookChapter } from "../gradebook/gradebook.ts";
 import { type FailureGroup, groupFailures, groupKnownMistakes } from "./failure-groups.ts";
-import { BarChart, binMarks, ChangeTable, getFeedbackHref, getMedian, StudentLinks } from "./mark-views.tsx";
+import {
+  BarChart,
+  binMarks,
+  ChangeTable,
+  getFeedbackHref,
+  getMedian,
+  listChapterChanges,
+  StudentLinks,
+} from "./mark-views.tsx";
 import { formatTime, keepOnePerSubmitter, type StudentMark } from "./marks.ts";
 import { formatPercent, Heading, Listing, renderPage } from "./page.tsx";
 import { IntakeTable, SubmissionTable } from "./submission-tables.tsx";
@@ -78,7 +86,7 @@ export function renderChapterPage({ site, chapter, marks, variants, downloads }:
       <h2 id="students">Students</h2>
       <SubmissionTable marks={marks} />
       <h2 id="changes">Changed marks</h2>
-      <ChangeTable marks={marks} base="../" />
+      <ChangeTable changes={listChapterChanges(marks)} clock={chapter} />
       <h2 id="intake">Intake</h2>
       <IntakeTable rows={chapter.intake} />
     </>,

@@ -1,17 +1,28 @@
 import type { VNode } from "preact";
 import { formatPartRange } from "#engine/course/learning-path.ts";
 import { pluralize } from "#lib/text";
+import { isStarted } from "../gradebook/assignments.ts";
 import { getColumnKey, isInstallment } from "../gradebook/columns.ts";
-import { findDeadline } from "../gradebook/deadlines.ts";
-import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
+import { describeColumn, findAssignmentMark, formatSides, getGain } from "../gradebook/format-marks.ts";
+import type { AssignmentMark, Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
+import { normalizeName } from "../gradebook/roster.ts";
 import { CourseTable } from "./course-page.tsx";
 import { explainOmittedRows, platformFolders } from "./csv-exports.ts";
-import { BarChart, binMarks, ChangeTable, countFlags, getFeedbackHref, getMedian } from "./mark-views.tsx";
 import {
+  BarChart,
+  binMarks,
+  ChangeTable,
+  countFlags,
+  getAssignmentHref,
+  getMedian,
+  type ShownChange,
+} from "./mark-views.tsx";
+import {
+  explainAssignmentMark,
   formatTime,
   getClassTitle,
+  listAssignmentFlags,
   listChapterMarks,
-  listFlags,
   type MarkFlag,
   type StudentMark,
 } from "./marks.ts";
@@ -78,9 +89,30 @@ export function renderClassPage(gradebook: Gradebook, imports: readonly string[]
       <CourseTable gradebook={gradebook} />
       <ExportList gradebook={gradebook} imports={imports} />
       <h2 id="changes">Changed marks</h2>
-      <ChangeTable marks={chapters.flatMap(({ slug }) => listChapterMarks(gradebook, slug))} base="" />
+      <ChangeTable changes={listExportChanges(gradebook)} clock={chapters.at(-1)} />
     </>,
   );
+}
+
+function listExportChanges({ assignments, rows, changes }: Gradebook): ShownChange[] {
+  const students = new Map(rows.map(({ student }) => [normalizeName(student.login), student]));
+  return changes.map((change) => {
+    const { login, file, reasons, time } = change;
+    const student = students.get(normalizeName(login));
+    const assignment = assignments.filter(isStarted).find(({ slug }) => slug === file);
+    const [before, after] = formatSides(change);
+    return {
+      name: student?.name ?? "",
+      login,
+      href: student && assignment && getAssignmentHref({ student, assignment }),
+      subject: describeColumn(file),
+      before,
+      after,
+      gain: getGain(change),
+      reasons,
+      time,
+    };
+  });
 }
 
 function ExportList({ gradebook, imports }: { gradebook: Gradebook; imports: readonly string[] }): VNode {
@@ -147,12 +179,13 @@ function ChapterRow({ chapter, marks }: { chapter: GradebookChapter; marks: read
   );
 }
 
-function MarkTable({ gradebook: { chapters, deadlines, rows } }: { gradebook: Gradebook }): VNode {
+function MarkTable({ gradebook }: { gradebook: Gradebook }): VNode {
+  const assignments = gradebook.assignments.filter(isStarted);
   return (
     <>
       <p>
-        Each mark links to the student's feedback. The stronger its color, the more points were lost. Where a
-        penalty or an override applies, the raw points appear below it.
+        These are the marks that are exported, one for each assignment. Each links to the student's feedback,
+        which breaks it down by chapter. The stronger its color, the more points were lost.
       </p>
       <ul class="legend">
         {Object.entries(symbols).map(([flag, symbol]) => (
@@ -166,27 +199,27 @@ function MarkTable({ gradebook: { chapters, deadlines, rows } }: { gradebook: Gr
           <thead>
             <tr>
               <th>Student</th>
-              <th>Total</th>
-              {chapters.map(({ slug, title, maxPoints }) => (
-                <th title={`${title}, ${maxPoints} points`}>{getColumnKey(slug)}</th>
+              {assignments.map(({ name, title, maxPoints }) => (
+                <th title={title} style={`--characters: ${name.length}`}>
+                  {name} <small>of {maxPoints}</small>
+                </th>
               ))}
             </tr>
           </thead>
           <tbody>
-            {rows.map(({ student, marks, points }) => {
-              const flags = marks.map(listFlags);
+            {gradebook.rows.map((row) => {
+              const { student, marks } = row;
+              const flags = assignments.map((assignment) => listAssignmentFlags(gradebook, row, assignment));
               const keywords = new Set([...flags.flat(), ...marks.map(({ submitter }) => submitter.name)]);
               return (
                 <tr data-keywords={[...keywords].join(" ")}>
                   <th scope="row">
                     {student.name} <small>{student.login}</small>
                   </th>
-                  <td data-value={points}>
-                    <strong>{points}</strong>
-                  </td>
-                  {marks.map((mark, i) => (
+                  {assignments.map((assignment, i) => (
                     <MarkCell
-                      entry={{ student, mark, deadline: findDeadline(deadlines, mark.chapter) }}
+                      mark={findAssignmentMark(row, assignment)}
+                      href={getAssignmentHref({ student, assignment })}
                       flags={flags[i] ?? []}
                     />
                   ))}
@@ -200,17 +233,26 @@ function MarkTable({ gradebook: { chapters, deadlines, rows } }: { gradebook: Gr
   );
 }
 
-function MarkCell({ entry, flags }: { entry: StudentMark; flags: readonly MarkFlag[] }): VNode {
-  const { points, maxPoints, submission } = entry.mark;
+function MarkCell({
+  mark,
+  href,
+  flags,
+}: {
+  mark: AssignmentMark;
+  href: string;
+  flags: readonly MarkFlag[];
+}): VNode {
+  const { points, maxPoints } = mark;
   const lost = points === undefined || maxPoints === 0 ? 0 : Math.max(0, 1 - points / maxPoints);
-  const raw = submission?.rawPoints === points ? undefined : submission?.rawPoints;
   return (
     <td data-value={points ?? -1} style={lost > 0 ? `--lost: ${lost.toFixed(2)}` : undefined}>
-      <a href={getFeedbackHref(entry, "")} title={flags.join(", ") || undefined}>
+      <a
+        href={href}
+        title={[...explainAssignmentMark(mark), flags.join(", ")].join("\n").trim() || undefined}
+      >
         {points}
         {flags.length > 0 && (
           <small>
-            {raw}
             {flags.map((flag) => (
               <b class={flag}>{symbols[flag]}</b>
             ))}

@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import { explainCourseTotal, flagSupervisedWork, formatCourseTotal } from "../gradebook/course-total.ts";
 import type { CourseItem, CourseTotal, Gradebook } from "../gradebook/gradebook.ts";
-import { weighPoints } from "../gradebook/marks.ts";
+import { weighPoints } from "../gradebook/marking/points.ts";
 import { programming } from "../gradebook/policy.ts";
 import type { Student } from "../gradebook/roster.ts";
 import { formatMark } from "./marks.ts";
@@ -35,7 +35,9 @@ export function renderCoursePage(site: string, { name }: Student, course: Course
               component.items.map((item) => (
                 <tr>
                   <th scope="row">
-                    {component.name === programming ? `Chapter ${item.name}` : item.name}{" "}
+                    {component.name === programming
+                      ? `${item.name.includes("+") ? "Chapters" : "Chapter"} ${item.name}`
+                      : item.name}{" "}
                     {(item.status === "missing" || item.status === "dropped") && <small>{item.status}</small>}
                   </th>
                   <td class="numeric">{formatMark({ ...item, isExcused: item.status === "excused" })}</td>

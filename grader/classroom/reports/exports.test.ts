@@ -1,8 +1,9 @@
 import { parse } from "csv-parse/sync";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { groupByDeadline } from "../gradebook/deadlines.ts";
+import { groupIntoAssignments } from "../gradebook/assignments.ts";
 import type { Gradebook, GradebookChapter } from "../gradebook/gradebook.ts";
+import { sumAssignment } from "../gradebook/marking/counted-work.ts";
 import { explainOmittedRows, toGradebookCsv, toPlatformFiles } from "./csv-exports.ts";
 import { toJUnitXml } from "./junit.ts";
 import { listChapterMarks } from "./marks.ts";
@@ -32,11 +33,11 @@ const toMoodleCsv = (source: Gradebook) => toPlatformFiles(source).get("moodle/9
 
 test("the gradebook has final, raw and per-part points, and tells no mark from 0", () => {
   expect(toGradebookCsv(gradebook).split("\r\n")).toEqual([
-    "\ufefflogin,name,email,id,total,90-counter (10),90 raw,90 days late,90 status,90.1 (10)",
+    "\ufefflogin,name,email,id,assignment 90 (10),90-counter (10),90 raw,90 days late,90 status,90.1 (10)",
     'Ada,"Lovelace, Ada",ada@example.org,41,4,4,5,2,graded late,5',
-    "bob,Bob,,,0,,,,rejected,",
+    "bob,Bob,,,,,,,rejected,",
     "cy,Cy,,7c,0,0,,,missing,",
-    "di,Di,,,0,,,,pending,",
+    "di,Di,,,,,,,pending,",
     "ed,Ed,,,11,11,,,overridden,",
     "",
   ]);
@@ -66,13 +67,19 @@ test("whichever marks are missing, every other mark is exported, and no cell is 
   const cell = fc.constantFrom(undefined, 0, 7);
   fc.assert(
     fc.property(fc.array(fc.tuple(cell, cell), { maxLength: 5 }), (table) => {
-      const rows = gradebook.rows.map((row, i) => ({
-        ...row,
-        marks: row.marks.flatMap((mark) =>
+      const policy = { chapters: { 90: {}, 91: {} } };
+      const assignments = groupIntoAssignments({ ...gradebook.folder, policy }, chapters);
+      const rows = gradebook.rows.map((row, i) => {
+        const marks = row.marks.flatMap((mark) =>
           chapters.map(({ slug }, j) => ({ ...mark, chapter: slug, points: table[i]?.[j] })),
-        ),
-      }));
-      const sparse = { ...gradebook, chapters, deadlines: groupByDeadline(gradebook.folder, chapters), rows };
+        );
+        return {
+          ...row,
+          marks,
+          assignmentMarks: assignments.map((one) => sumAssignment(policy, one, marks, row.student)),
+        };
+      });
+      const sparse = { ...gradebook, chapters, assignments, rows };
       const files = toPlatformFiles(sparse);
       for (const [j, { slug }] of chapters.entries()) {
         const marked = rows.filter(({ marks }) => marks[j]?.points !== undefined);

@@ -6,7 +6,12 @@
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import { getColumnKey, isInstallment } from "../gradebook/columns.ts";
-import type { ChapterMark, Gradebook, GradebookChapter, GradebookDeadline } from "../gradebook/gradebook.ts";
+import type {
+  ChapterMark,
+  Gradebook,
+  GradebookAssignment,
+  GradebookChapter,
+} from "../gradebook/gradebook.ts";
 import { isSameName } from "../gradebook/roster.ts";
 import { createTar, createZip } from "../write-archives.ts";
 import { type FeedbackInput, formatFeedbackText } from "./feedback.tsx";
@@ -26,15 +31,15 @@ const canvasEntry = /^([^/]*?_\d+)_\d+_[^/]+$/;
 /** Matches the start of NAME_ID_assignsubmission_file, where the ID is that of a participant or a group. */
 const moodleEntry = /^([^_/]*_\d+)_assignsubmission_[a-z]+/;
 
-/** Writes `canvas-feedback.zip` and `moodle-feedback.zip` for a deadline, each only if work came from there, and returns their paths. */
+/** Writes `canvas-feedback.zip` and `moodle-feedback.zip` for an assignment, each only if work came from there. Returns their paths. */
 export function writeFeedbackArchives(
   out: OutputFolder,
   { chapters, rows }: Gradebook,
-  deadline: GradebookDeadline,
+  assignment: GradebookAssignment,
   feedback: readonly PackedFeedback[],
 ): string[] {
   const written: string[] = [];
-  const dueMs = Date.parse(deadline.chapters[0]?.due ?? "");
+  const dueMs = Date.parse(assignment.due ?? "");
   const later = chapters.filter(({ due = "" }) => Date.parse(due) > dueMs);
   const laterMarks = rows
     .flatMap(({ marks }) => marks)
@@ -55,7 +60,7 @@ export function writeFeedbackArchives(
       return entry === undefined ? [] : [{ entry, packed }];
     });
     if (recipients.length === 0) continue;
-    const path = `${deadline.slug}/${platform}-feedback.zip`;
+    const path = `${assignment.slug}/${platform}-feedback.zip`;
     written.push(path);
     // The archive's comment is a hash of its input, which saves compressing it just to learn that nothing changed.
     const hash = createHash("sha256");

@@ -1,5 +1,5 @@
 /*
- * A student's feedback on one deadline. It is built from that student's marks alone, so it can't mention a classmate or
+ * A student's feedback on one assignment. It is built from that student's marks alone, so it can't mention a classmate or
  * the class secret.
  */
 
@@ -11,13 +11,19 @@ import type { PartReport } from "#engine/report/json.ts";
 import { formatLayerAdvice, formatLayerNotices, formatSubstitutions } from "#engine/runner/layer-findings.ts";
 import { pluralize } from "#lib/text";
 import { getColumnKey } from "../gradebook/columns.ts";
-import { computeDeadlineMark } from "../gradebook/deadlines.ts";
-import type { ChapterMark, GradebookChapter, GradebookDeadline } from "../gradebook/gradebook.ts";
-import type { Student } from "../gradebook/roster.ts";
+import { formatSides } from "../gradebook/format-marks.ts";
+import type {
+  AssignmentMark,
+  ChapterMark,
+  GradebookAssignment,
+  GradebookChapter,
+  MarkChange,
+} from "../gradebook/gradebook.ts";
 import { isPracticeRun } from "../gradebook/store.ts";
 import type { FailureExplanation } from "../grading/explain-submission.ts";
 import {
   describeStretch,
+  explainAssignmentMark,
   explainMark,
   formatMark,
   formatTime,
@@ -39,12 +45,13 @@ import {
 export interface FeedbackInput {
   /** The name of the class. */
   readonly site: string;
-  readonly deadline: GradebookDeadline;
+  readonly assignment: GradebookAssignment;
   /** The name of the student or team. */
   readonly recipient: string;
-  /** This is undefined if the recipient is a team. */
-  readonly student: Student | undefined;
-  /** One section for each of the deadline's chapters that has been collected. */
+  readonly total: AssignmentMark;
+  /** The changes to that mark, oldest first. Their reasons are for the instructor. */
+  readonly changes: readonly MarkChange[];
+  /** One section for each of the assignment's chapters that has been collected. */
   readonly sections: readonly FeedbackSection[];
 }
 
@@ -60,36 +67,37 @@ interface FeedbackSection {
 const maxViewers = 3;
 
 /** Returns the name of the feedback page, which stays unambiguous in a student's download folder. */
-export const getFeedbackFile = ({ chapters }: GradebookDeadline) =>
-  `${chapters.map(({ slug }) => getColumnKey(slug)).join("+")}-feedback.html`;
+export const getFeedbackFile = ({ name }: GradebookAssignment) => `${name}-feedback.html`;
 
 const getViewerFile = ({ id }: FailureExplanation) => `${id.replace(/[^\w.]/g, "-")}-trace.html`;
 
 /** Returns the feedback page and the trace viewers that it links to, by file name. They need no other file. */
 export function renderFeedback({
   site,
-  deadline,
+  assignment,
   recipient,
-  student,
+  total,
+  changes,
   sections,
 }: FeedbackInput): Map<string, string> {
-  const total = computeDeadlineMark(
-    deadline,
-    sections.map(({ mark }) => mark),
-    student,
-  );
-  const hasOverview = total.explanation.length > 0;
+  const explanation = explainAssignmentMark(total);
+  const hasOverview = explanation.length > 0;
+  const history = changes.flatMap((change) => {
+    const [before, after] = formatSides(change);
+    const outcome = change.after ? `changed from ${before} to ${after}` : `of ${before} was withdrawn`;
+    return before === after ? [] : `On ${formatTime(change.time, sections[0]?.mark)}, this mark ${outcome}.`;
+  });
   const rendered = sections.map((section) =>
-    renderSection(section, hasOverview ? undefined : `Feedback for ${recipient}`),
+    renderSection(section, total, hasOverview ? undefined : `Feedback for ${recipient}`),
   );
   const page = renderPage(
-    { title: `${deadline.title}: feedback for ${recipient}`, site },
+    { title: `${assignment.title}: feedback for ${recipient}`, site },
     <>
       {hasOverview && (
         <>
           <Heading title={`Mark: ${formatMark(total)}`}>Feedback for {recipient}</Heading>
           <ul>
-            {total.explanation.map((sentence) => (
+            {[...explanation, ...history].map((sentence) => (
               <li>{sentence}</li>
             ))}
           </ul>
@@ -100,12 +108,16 @@ export function renderFeedback({
   );
   const viewers = rendered.flatMap((section) => section.viewers);
   return new Map([
-    [getFeedbackFile(deadline), page],
+    [getFeedbackFile(assignment), page],
     ...viewers.map((viewer) => [getViewerFile(viewer), viewer.viewerHtml as string] as const),
   ]);
 }
 
-function renderSection({ chapter, mark, solution }: FeedbackSection, subtitle: string | undefined) {
+function renderSection(
+  { chapter, mark, solution }: FeedbackSection,
+  total: AssignmentMark,
+  subtitle: string | undefined,
+) {
   const parts = mark.submission?.report.parts ?? [];
   const explanations = mark.submission?.readExplanations().filter(isPracticeRun) ?? [];
   const viewers = parts
@@ -125,7 +137,7 @@ function renderSection({ chapter, mark, solution }: FeedbackSection, subtitle: s
       ))}
       <h2>How the mark was computed</h2>
       <ul>
-        {[...explainMark(mark), ...describeChanges(mark)].map((sentence) => (
+        {[...explainMark(mark, total), ...describeChanges(mark)].map((sentence) => (
           <li>{sentence}</li>
         ))}
       </ul>
@@ -333,26 +345,25 @@ function Explanation({
 }
 
 /** Formats the feedback as plain text, without the viewers and the solution. */
-export function formatFeedbackText({ deadline, recipient, student, sections }: FeedbackInput): string {
-  const total = computeDeadlineMark(
-    deadline,
-    sections.map(({ mark }) => mark),
-    student,
-  );
+export function formatFeedbackText({ assignment, recipient, total, sections }: FeedbackInput): string {
   const blocks = [
-    `${deadline.title}: feedback for ${recipient}`,
+    `${assignment.title}: feedback for ${recipient}`,
     `Mark: ${formatMark(total)}`,
-    total.explanation.join("\n"),
-    ...sections.flatMap(formatSectionText),
+    explainAssignmentMark(total).join("\n"),
+    ...sections.flatMap((section) => formatSectionText(section, total)),
   ];
   return `${toVisibleText(blocks.filter((block) => block !== "").join("\n\n"))}\n`;
 }
 
-function formatSectionText({ chapter, mark }: FeedbackSection): string[] {
+function formatSectionText({ chapter, mark }: FeedbackSection, total: AssignmentMark): string[] {
   const explanations = mark.submission?.readExplanations().filter(isPracticeRun) ?? [];
   const parts = (mark.submission?.report.parts ?? []).flatMap((part) => [
     `${part.part} ${part.title}: ${part.points} of ${part.maxPoints}${part.stretch ? ` (${describeStretch(mark.submission)})` : ""}`,
     formatPartText(part, explanations),
   ]);
-  return [`Chapter ${getColumnKey(chapter.slug)}: ${chapter.title}`, explainMark(mark).join("\n"), ...parts];
+  return [
+    `Chapter ${getColumnKey(chapter.slug)}: ${chapter.title}`,
+    explainMark(mark, total).join("\n"),
+    ...parts,
+  ];
 }

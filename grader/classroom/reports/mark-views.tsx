@@ -2,21 +2,26 @@
 
 import type { VNode } from "preact";
 import { pluralize } from "#lib/text";
+import type { ClassClock } from "../gradebook/class-time.ts";
 import { getColumnKey } from "../gradebook/columns.ts";
 import { getFeedbackFile } from "./feedback.tsx";
 import { formatTime, listChanges, listFlags, type MarkFlag, type StudentMark } from "./marks.ts";
 import { toHref } from "./page.tsx";
 
 /** Returns the folder of a student's feedback, relative to the reports folder. */
-export const getFeedbackFolder = ({ student, deadline }: Omit<StudentMark, "mark">) =>
-  `${deadline.slug}/feedback/${student.login}`;
+export const getFeedbackFolder = ({ student, assignment }: Omit<StudentMark, "mark">) =>
+  `${assignment.slug}/feedback/${student.login}`;
 
 /** Returns the page with a submitter's code, relative to the reports folder. */
 export const getCodePath = ({ mark }: StudentMark) => `${mark.chapter}/code/${mark.submitter.name}.html`;
 
-/** Returns the link to a student's feedback from the page whose link to the reports folder is `base`. */
+/** Returns the link to a student's feedback on an assignment, from the reports folder. */
+export const getAssignmentHref = (entry: Omit<StudentMark, "mark">) =>
+  toHref(`${getFeedbackFolder(entry)}/${getFeedbackFile(entry.assignment)}`);
+
+/** Returns the link to one chapter in a student's feedback, from the page whose link to the reports folder is `base`. */
 export const getFeedbackHref = (entry: StudentMark, base: string) =>
-  `${base}${toHref(`${getFeedbackFolder(entry)}/${getFeedbackFile(entry.deadline)}`)}#${entry.mark.chapter}`;
+  `${base}${getAssignmentHref(entry)}#${entry.mark.chapter}`;
 
 /** Links from a chapter's page to a student's feedback and code. */
 export function StudentLinks({ entry }: { entry: StudentMark }): VNode {
@@ -79,19 +84,57 @@ export function binMarks(marks: readonly StudentMark[]): [label: string, count: 
   ]);
 }
 
+/** A row of a {@link ChangeTable}. */
+export interface ShownChange {
+  readonly name: string;
+  readonly login: string;
+  /** The link to the page that explains the mark to the student, if there is one. */
+  readonly href: string | undefined;
+  /** What the mark is for. */
+  readonly subject: string;
+  readonly before: string;
+  readonly after: string;
+  /** This is undefined if one side has no points. */
+  readonly gain: number | undefined;
+  readonly reasons: readonly string[];
+  readonly time: string;
+}
+
+/** Lists the changes to a chapter's own marks, for its page. */
+export function listChapterChanges(marks: readonly StudentMark[]): ShownChange[] {
+  return marks.flatMap((entry) =>
+    listChanges(entry.mark).map(({ time, from, to, reasons }) => ({
+      name: entry.student.name,
+      login: entry.student.login,
+      href: getFeedbackHref(entry, "../"),
+      subject: `chapter ${getColumnKey(entry.mark.chapter)}`,
+      before: String(from),
+      after: String(to ?? "none"),
+      gain: to === undefined ? undefined : to - from,
+      reasons,
+      time,
+    })),
+  );
+}
+
 /** Lists the marks that have changed, newest first. */
-export function ChangeTable({ marks, base }: { marks: readonly StudentMark[]; base: string }): VNode {
-  const changes = marks
-    .flatMap((entry) => listChanges(entry.mark).map((change) => ({ entry, ...change })))
-    .sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
+export function ChangeTable({
+  changes,
+  clock,
+}: {
+  changes: readonly ShownChange[];
+  clock: ClassClock | undefined;
+}): VNode {
   if (changes.length === 0) return <p class="muted">No mark has changed since it was first given.</p>;
+  const newestFirst = changes.toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time));
+  const toSortKey = (mark: string) => Number.parseFloat(mark) || 0;
   return (
     <div class="card scroll">
-      <table class="sortable" data-filter="Filter by student, chapter or reason">
+      <table class="sortable" data-filter="Filter by student, mark or reason">
         <thead>
           <tr>
             <th>Student</th>
-            <th>Chapter</th>
+            <th>Mark</th>
             <th class="numeric">Before</th>
             <th class="numeric">After</th>
             <th>Why</th>
@@ -99,22 +142,22 @@ export function ChangeTable({ marks, base }: { marks: readonly StudentMark[]; ba
           </tr>
         </thead>
         <tbody>
-          {changes.map(({ entry, time, from, to, reasons }) => (
+          {newestFirst.map(({ name, login, href, subject, before, after, gain = 0, reasons, time }) => (
             <tr>
               <td>
-                <a href={getFeedbackHref(entry, base)}>{entry.student.name}</a>{" "}
-                <small>{entry.student.login}</small>
+                {href ? <a href={href}>{name}</a> : name} <small>{login}</small>
               </td>
-              <td>{getColumnKey(entry.mark.chapter)}</td>
-              <td class="numeric" data-value={from}>
-                {from}
+              <td>{subject}</td>
+              <td class="numeric" data-value={toSortKey(before)}>
+                {before}
               </td>
-              <td class="numeric" data-value={to ?? -1}>
-                {to ?? "none"} {(to ?? -1) < from ? <span class="cross">▼</span> : "▲"}
+              <td class="numeric" data-value={toSortKey(after)}>
+                {after} {gain > 0 && "▲"}
+                {(gain < 0 || after === "none") && <span class="cross">▼</span>}
               </td>
               <td>{reasons.join("; ")}</td>
               <td class="muted" data-value={Date.parse(time)}>
-                {formatTime(time, entry.mark)}
+                {formatTime(time, clock)}
               </td>
             </tr>
           ))}

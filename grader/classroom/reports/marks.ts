@@ -2,32 +2,36 @@
 
 import { formatReplacements } from "#engine/runner/layer-findings.ts";
 import { joinWords, pluralize } from "#lib/text";
+import { findAssignment, selectMarks } from "../gradebook/assignments.ts";
 import { type ClassClock, toLocalTime } from "../gradebook/class-time.ts";
 import { getColumnKey } from "../gradebook/columns.ts";
-import { findDeadline } from "../gradebook/deadlines.ts";
-import { describeStatus } from "../gradebook/format-marks.ts";
+import { describeStatus, findAssignmentMark } from "../gradebook/format-marks.ts";
 import type {
+  AssignmentMark,
   ChapterMark,
   Gradebook,
-  GradebookDeadline,
+  GradebookAssignment,
+  GradebookRow,
+  MarkChange,
   MarkedSubmission,
   MarkStatus,
 } from "../gradebook/gradebook.ts";
-import { formatAdjustment, roundPoints } from "../gradebook/marks.ts";
-import type { Student } from "../gradebook/roster.ts";
+import { roundPoints, weighPoints } from "../gradebook/marking/points.ts";
+import { formatAdjustment, type MarkOverrides } from "../gradebook/policy.ts";
+import { isSameName, type Student } from "../gradebook/roster.ts";
 
-/** A cell of the gradebook, with its row and the deadline whose feedback explains it. */
+/** A cell of the gradebook, with its row and the assignment whose feedback explains it. */
 export interface StudentMark {
   readonly student: Student;
   readonly mark: ChapterMark;
-  readonly deadline: GradebookDeadline;
+  readonly assignment: GradebookAssignment;
 }
 
 /** Returns a column of the gradebook. */
-export function listChapterMarks({ rows, deadlines }: Gradebook, slug: string): StudentMark[] {
-  const deadline = findDeadline(deadlines, slug);
+export function listChapterMarks({ rows, assignments }: Gradebook, slug: string): StudentMark[] {
+  const assignment = findAssignment(assignments, slug);
   return rows.flatMap(({ student, marks }) =>
-    marks.flatMap((mark) => (mark.chapter === slug ? [{ student, mark, deadline }] : [])),
+    marks.flatMap((mark) => (mark.chapter === slug ? [{ student, mark, assignment }] : [])),
   );
 }
 
@@ -70,6 +74,37 @@ export function listFlags(mark: ChapterMark): MarkFlag[] {
   return flags.filter((flag) => typeof flag === "string");
 }
 
+/** Returns the flags of a student's mark for an assignment, including those of its chapters. */
+export function listAssignmentFlags(
+  { changes }: Gradebook,
+  row: GradebookRow,
+  assignment: GradebookAssignment,
+): MarkFlag[] {
+  const mark = findAssignmentMark(row, assignment);
+  const ofChapters = selectMarks(assignment, row.marks)
+    .flatMap(listFlags)
+    .filter(
+      (flag) =>
+        flag !== "changed" &&
+        !(mark.override && (flag === "rejected" || flag === "ungraded" || flag === "pending")),
+    );
+  const flags = new Set<MarkFlag>(ofChapters);
+  if (mark.override || mark.adjustments.length > 0) flags.add("overridden");
+  if (listAssignmentChanges(changes, row.student, assignment).length > 0) flags.add("changed");
+  return [...flags];
+}
+
+/** Lists the changes to a student's mark for an assignment, oldest first. Receiving a mark isn't a change. */
+export function listAssignmentChanges(
+  changes: readonly MarkChange[],
+  student: Student,
+  { slug }: GradebookAssignment,
+): MarkChange[] {
+  return changes.filter(
+    ({ file, login, before }) => file === slug && before && isSameName(login, student.login),
+  );
+}
+
 /** A revision that replaced one mark with another. */
 export interface MarkChangeEntry {
   readonly time: string;
@@ -109,8 +144,12 @@ export function describeStack(submission: MarkedSubmission | undefined): string 
   return layers?.join("; ");
 }
 
-/** Explains a mark in sentences that are addressed to the student. The reason for an extension is confidential. */
-export function explainMark(mark: ChapterMark): string[] {
+/**
+ * Explains a chapter's mark in sentences that are addressed to the student. The reason for an extension is confidential.
+ *
+ * @param total The mark for the assignment, which an override may have set without this one.
+ */
+export function explainMark(mark: ChapterMark, total?: AssignmentMark): string[] {
   const { submission, otherSubmissions, due, extension, override, maxPoints } = mark;
   const sentences = [...mark.problems];
   const deadline = due && `${extension ? "Your extended" : "The"} deadline is ${formatTime(due, mark)}.`;
@@ -127,11 +166,6 @@ export function explainMark(mark: ChapterMark): string[] {
       ...formatReplacements(report.parts),
       ...explainEarlierParts(submission),
     );
-    if (submission.hasOldPoints)
-      sentences.push(
-        "These points come from release 2.0 of the course, which had another rule for points. " +
-          "Later releases may show other points for the same code.",
-      );
     if (extraPoints)
       sentences.push(`Optional parts add ${extraPoints} as extra credit, which makes ${rawPoints}.`);
     if (submission.origin.isDraft)
@@ -150,7 +184,7 @@ export function explainMark(mark: ChapterMark): string[] {
       );
     }
   } else if (mark.status === "ungraded") {
-    if (!override && !mark.isExcused)
+    if (!override && !total?.override && !mark.isExcused)
       sentences.push("Your work has no mark yet, which is not the same as 0.");
   } else sentences.push(explainMissingWork(mark), ...mark.ignored, ...(deadline ? [deadline] : []));
   if (mark.hasBetterUndatedWork && !override)
@@ -164,12 +198,41 @@ export function explainMark(mark: ChapterMark): string[] {
     );
   if (mark.isExcused)
     sentences.push("You are excused from this chapter, so it counts neither for nor against you.");
-  sentences.push(...explainLateDays(mark));
-  if (override) sentences.push(`Your instructor set the mark to ${override.points}: ${override.reason}`);
-  const verb = mark.points === undefined ? "will adjust" : "adjusted";
-  for (const adjustment of mark.adjustments)
-    sentences.push(`Your instructor ${verb} the mark by ${formatAdjustment(adjustment)}`);
-  return sentences;
+  return [...sentences, ...explainLateDays(mark), ...explainOverrides(mark)];
+}
+
+function explainOverrides({
+  points,
+  override,
+  adjustments,
+}: MarkOverrides & Pick<ChapterMark, "points">): string[] {
+  const verb = points === undefined ? "will adjust" : "adjusted";
+  return [
+    ...(override ? [`Your instructor set the mark to ${override.points}: ${override.reason}`] : []),
+    ...adjustments.map((adjustment) => `Your instructor ${verb} the mark by ${formatAdjustment(adjustment)}`),
+  ];
+}
+
+/** Shows a student the arithmetic of an assignment's mark. There is none if it is simply one chapter's mark. */
+export function explainAssignmentMark(mark: AssignmentMark): string[] {
+  const { breakdown, earned, possible, computedPoints, maxPoints } = mark;
+  const byHand = explainOverrides(mark);
+  if (breakdown.length === 1 && breakdown[0]?.weight === undefined && byHand.length === 0) return [];
+  const sentences = breakdown.map((item) => {
+    const subject = `Chapter ${item.key}`;
+    if (item.isExcused) return `${subject} is excused.`;
+    if (item.points === undefined) return `${subject} has no mark${mark.override ? "" : " yet"}.`;
+    const weighted =
+      item.weight === undefined
+        ? ""
+        : `, which counts as ${weighPoints(item)} of its weight of ${item.weight}`;
+    return `${subject} earns ${item.points} of ${item.maxPoints} points${weighted}.`;
+  });
+  if (computedPoints !== undefined && breakdown.length > 1) {
+    const scaled = possible === maxPoints ? "" : `, which scales to ${computedPoints} of ${maxPoints}`;
+    sentences.push(`In all, that is ${earned} of ${possible}${scaled}.`);
+  }
+  return [...sentences, ...byHand];
 }
 
 function explainMissingWork({ chapter, uploadWithoutWork }: ChapterMark): string {

@@ -9,7 +9,6 @@ import { formatNextFunction, formatRemaining, formatWritten } from "#engine/runn
 import { pluralize } from "#lib/text";
 import { formatViolation } from "#lib/trace";
 import { wrapOutput } from "#support/wrap.ts";
-import type { OldPartReport } from "../gradebook/points-rule.ts";
 import type { FailureExplanation } from "../grading/explain-submission.ts";
 
 /** A failure as the student sees it. Tests that fail with the same anomaly, or with the same error, share one. */
@@ -58,11 +57,7 @@ export function formatUnwritten({ part, status, progress, tests }: PartReport): 
 }
 
 /** Explains a part's points, and names a safety violation. The result is one paragraph, or empty. */
-export function formatScoreNotes(part: OldPartReport): string[] {
-  if (part.lastCountedStep !== undefined)
-    return [
-      `In release 2.0, only the tests up to step ${part.lastCountedStep} counted, at half their value, because that step didn't pass.`,
-    ];
+export function formatScoreNotes(part: PartReport): string[] {
   const sentences = [...explainPoints(part), ...formatSafetyNote(part)];
   return sentences.length > 0 ? [sentences.join(" ")] : [];
 }

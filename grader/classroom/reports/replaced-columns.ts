@@ -16,11 +16,11 @@ export const replacedColumnsFile = "columns-to-remove.txt";
 export function recordReplacedColumns(
   out: OutputFolder,
   reports: string,
-  { deadlines }: Gradebook,
+  { assignments }: Gradebook,
 ): string[] {
   const listed = out.keep(replacedColumnsFile)?.toString().match(/.+/g) ?? [];
   const titles = [...new Set([...listed, ...readExportedTitles(join(reports, "canvas"))])]
-    .filter((title) => !deadlines.some((deadline) => deadline.title === title))
+    .filter((title) => !assignments.some((assignment) => assignment.title === title))
     .sort();
   if (titles.length > 0) out.write(replacedColumnsFile, `${titles.join("\n")}\n`);
   else rmSync(join(reports, replacedColumnsFile), { force: true });

@@ -4,12 +4,17 @@ import { join } from "node:path";
 import { projectRoot } from "#engine/course/paths.ts";
 import type { PartReport } from "#engine/report/json.ts";
 import { sum } from "#engine/runner/score.ts";
-import { groupByDeadline } from "../gradebook/deadlines.ts";
+import { groupIntoAssignments } from "../gradebook/assignments.ts";
 import type { ChapterMark, Gradebook, GradebookChapter, MarkedSubmission } from "../gradebook/gradebook.ts";
+import { sumAssignment } from "../gradebook/marking/counted-work.ts";
 import type { Student } from "../gradebook/roster.ts";
+import { pointsRule } from "../gradebook/store.ts";
 
 /** The class secret of every sample. */
 export const sampleSecret = "9f3c61d07be245a8c1d94e7052b6af83";
+
+/** The inputs of a stored report that has the current rule for points. */
+export const sampleInputs = { grader: "", suite: "", seedKey: "", runs: 1, pointsRule };
 
 const chapter: GradebookChapter = {
   slug: "90-counter",
@@ -17,6 +22,7 @@ const chapter: GradebookChapter = {
   due: "2027-02-01T23:59:00+01:00",
   maxPoints: 10,
   extraCredit: undefined,
+  isCollected: true,
   isClosed: true,
   isSolutionReleased: false,
   intake: [],
@@ -58,8 +64,14 @@ export function sampleSubmission(
     origin: { platform: "folder", entries: [] },
     submittedAt: "2027-02-01T12:00:00Z",
     receivedAt: "2027-02-02T12:00:00Z",
-    ...{ graceDays: 0, extraPoints: undefined, practiceReports: [] },
-    ...{ daysLate: 0, penaltyPercent: 0, rawPoints: points, points, report },
+    graceDays: 0,
+    extraPoints: undefined,
+    practiceReports: [],
+    daysLate: 0,
+    penaltyPercent: 0,
+    rawPoints: points,
+    points,
+    report,
     readFiles: () => ({}),
     readExplanations: () => [],
     ...fields,
@@ -74,16 +86,25 @@ export function sampleGradebook(
 ): Gradebook {
   const rows = entries.map(([student, given]) => {
     const mark: ChapterMark = {
-      ...{ chapter: chapter.slug, maxPoints: chapter.maxPoints, due: chapter.due },
+      chapter: chapter.slug,
+      maxPoints: chapter.maxPoints,
+      due: chapter.due,
       submitter: { name: student.login, isTeam: false, members: [student] },
       status: given.submission ? "graded" : "ungraded",
       points: given.override?.points ?? given.submission?.points,
-      ...{ extension: undefined, override: undefined, adjustments: [], submission: undefined },
-      ...{ otherSubmissions: [], problems: [], rejections: [], history: [] },
-      ...{ ignored: [], hasIgnoredDraft: false },
+      extension: undefined,
+      override: undefined,
+      adjustments: [],
+      submission: undefined,
+      otherSubmissions: [],
+      problems: [],
+      rejections: [],
+      history: [],
+      ignored: [],
+      hasIgnoredDraft: false,
       ...given,
     };
-    return { student, marks: [mark], points: mark.points ?? 0 };
+    return { student, marks: [mark] };
   });
   const folder = {
     path,
@@ -95,11 +116,18 @@ export function sampleGradebook(
     chapters: [chapter.slug],
   };
   const chapters = [{ ...chapter, ...fields }];
+  const assignments = groupIntoAssignments(folder, chapters);
   return {
     folder,
     time: "2027-02-10T12:00:00Z",
     chapters,
-    deadlines: groupByDeadline(folder, chapters),
-    rows,
+    assignments,
+    rows: rows.map((row) => ({
+      ...row,
+      assignmentMarks: assignments.map((assignment) =>
+        sumAssignment(folder.policy, assignment, row.marks, row.student),
+      ),
+    })),
+    changes: [],
   };
 }

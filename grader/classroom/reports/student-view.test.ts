@@ -11,12 +11,20 @@ const createViolation = (text: string) =>
 /** Returns all that a student sees of a closed chapter, if every detail of the graded runs is `secret`. */
 function view(secret: string, status: TestReport["status"], practiceReports: PartReport[] = []): string {
   const details = {
-    ...{ message: secret, anomaly: createViolation(secret), replay: secret, trace: [secret], viewer: secret },
-    ...{ suspects: [{ file: secret, line: 1, reason: secret }], plot: secret, addedLater: secret },
+    message: secret,
+    anomaly: createViolation(secret),
+    replay: secret,
+    trace: [secret],
+    viewer: secret,
+    suspects: [{ file: secret, line: 1, reason: secret }],
+    plot: secret,
+    addedLater: secret,
   };
   const part = {
     ...samplePart("90.1", ["", "fails", "fails"]),
-    ...{ cappedBy: secret, progress: { next: secret, remaining: [secret] }, addedLater: secret },
+    cappedBy: secret,
+    progress: { next: secret, remaining: [secret] },
+    addedLater: secret,
     tests: ["passed", "failed", status].map((status, i) => ({ ...details, name: `test ${i + 1}`, status })),
   } as unknown as PartReport;
   const submission = sampleSubmission([part], {

@@ -6,7 +6,6 @@
 
 import type { PartReport, TestReport } from "#engine/report/json.ts";
 import type { ChapterMark, MarkedSubmission } from "../gradebook/gradebook.ts";
-import type { OldPartReport } from "../gradebook/points-rule.ts";
 import { isPracticeRun } from "../gradebook/store.ts";
 
 /** It covers both ways of not passing, because code could signal by choosing between them. */
@@ -50,8 +49,8 @@ function viewSubmission(submission: MarkedSubmission): MarkedSubmission {
 }
 
 /** This lists the fields to keep, so that one which is added to reports later stays secret by default. */
-function viewPart(graded: OldPartReport, practice: PartReport | undefined): OldPartReport {
-  const { part, title, points, maxPoints, stretch, lastCountedStep, budgetPercent, layers } = graded;
+function viewPart(graded: PartReport, practice: PartReport | undefined): PartReport {
+  const { part, title, points, maxPoints, stretch, budgetPercent, layers } = graded;
   // Code could signal by choosing between a `todo` and a failure, so that too is taken from practice if there was any.
   const isUnwritten = !practice && graded.tests.every(({ status }) => status !== "failed");
   const tests = graded.tests.map(({ name, heading, status }): TestReport => {
@@ -68,11 +67,14 @@ function viewPart(graded: OldPartReport, practice: PartReport | undefined): OldP
   const cappedBy =
     rule?.invariant?.number ?? rule?.statement ?? "we can't say which, since only a secret run shows it";
   return {
-    ...{ part, title, points, maxPoints, stretch, tests },
+    part,
+    title,
+    points,
+    maxPoints,
+    stretch,
+    tests,
     status: isUnfinished ? shortfall : graded.status,
     ...(graded.cappedBy !== undefined && { cappedBy }),
-    // This follows from which tests passed, so it reveals nothing more.
-    ...(lastCountedStep !== undefined && { lastCountedStep }),
     ...(budgetPercent !== undefined && { budgetPercent }),
     ...(practice?.progress && { progress: practice.progress }),
     ...(layers && { layers }),

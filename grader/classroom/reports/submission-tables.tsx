@@ -3,7 +3,7 @@
 import type { VNode } from "preact";
 import { pluralize } from "#lib/text";
 import type { ChapterMark } from "../gradebook/gradebook.ts";
-import { formatAdjustment } from "../gradebook/marks.ts";
+import { formatAdjustment } from "../gradebook/policy.ts";
 import type { IntakeRow } from "../intake/types.ts";
 import { StudentLinks } from "./mark-views.tsx";
 import { describeStack, formatTime, listFlags, type StudentMark } from "./marks.ts";

@@ -26,9 +26,13 @@ const hostile = '<script>alert(1)</script>"><img src=x>\u202e\u001b[2J';
 const person = (login: string) => ({ login, name: `${login.toUpperCase()} Surname` });
 const explanation: PracticeExplanation = {
   isPractice: true,
-  ...{ id: "90.1/test2", test: "test 2", message: "shrunk to 2 + 2", replay: "90.1/test2:5" },
-  ...{ trace: [`n1 → n2 ${hostile}`] },
-  ...{ replayCommand: "npm run replay 90.1/test2:5", viewerHtml: "<!doctype html>viewer" },
+  id: "90.1/test2",
+  test: "test 2",
+  message: "shrunk to 2 + 2",
+  replay: "90.1/test2:5",
+  trace: [`n1 → n2 ${hostile}`],
+  replayCommand: "npm run replay 90.1/test2:5",
+  viewerHtml: "<!doctype html>viewer",
 };
 const failing = sampleSubmission([samplePart("90.1", ["", "expected 4, got 5"])], {
   source: hostile,
@@ -196,7 +200,7 @@ test("a second run rewrites only what changed, and removes only its own stale fi
     "90-counter/canvas-feedback.zip",
   ]);
   expect(files.filter((path) => /trace|exams/.test(path))).toEqual(["exams/midterm.html"]);
-  expect(read("index.html")).toContain("suite of 90.1 changed");
+  expect(read("90-counter/index.html")).toContain("suite of 90.1 changed");
   expect(read("90-counter/feedback/adalo/90-feedback.html")).toContain("changed from 5 to 10");
 });
 

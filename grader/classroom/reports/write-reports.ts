@@ -5,11 +5,16 @@ import { listChapters } from "#engine/course/chapters.ts";
 import { solutionPath } from "#engine/course/paths.ts";
 import { listVariants } from "#engine/variants/variants.ts";
 import { classFiles } from "../gradebook/class-folder.ts";
-import { getChapterSlug } from "../gradebook/columns.ts";
-import type { ChapterMark, Gradebook, GradebookChapter, GradebookDeadline } from "../gradebook/gradebook.ts";
-import { computeFinalPoints } from "../gradebook/marks.ts";
+import { getChapterSlug, getColumnKey } from "../gradebook/columns.ts";
+import { findAssignmentMark } from "../gradebook/format-marks.ts";
+import type {
+  ChapterMark,
+  Gradebook,
+  GradebookAssignment,
+  GradebookChapter,
+} from "../gradebook/gradebook.ts";
+import { computeChapterPoints, sumAssignment } from "../gradebook/marking/counted-work.ts";
 import { findOverrides } from "../gradebook/policy.ts";
-import type { Student } from "../gradebook/roster.ts";
 import { renderChapterPage, renderCodePage } from "./chapter-page.tsx";
 import { renderClassPage } from "./class-page.tsx";
 import { getCoursePagePath, renderCoursePage } from "./course-page.tsx";
@@ -18,7 +23,7 @@ import { type FeedbackInput, renderFeedback } from "./feedback.tsx";
 import { type PackedFeedback, writeFeedbackArchives } from "./feedback-archives.ts";
 import { toJUnitXml } from "./junit.ts";
 import { getCodePath, getFeedbackFolder } from "./mark-views.tsx";
-import { getClassTitle, keepOnePerSubmitter, listChapterMarks } from "./marks.ts";
+import { getClassTitle, keepOnePerSubmitter, listAssignmentChanges, listChapterMarks } from "./marks.ts";
 import { OutputFolder } from "./output-folder.ts";
 import { writeAssets } from "./page.tsx";
 import { recordReplacedColumns } from "./replaced-columns.ts";
@@ -52,7 +57,8 @@ export function writeReports(gradebook: Gradebook): WrittenReports {
     rmSync(join(path, `${platform}.csv`), { force: true });
   }
   writeCourse(out, gradebook);
-  for (const deadline of gradebook.deadlines) writeDeadline(out, gradebook, deadline, [...imports.keys()]);
+  for (const assignment of gradebook.assignments)
+    writeAssignment(out, gradebook, assignment, [...imports.keys()]);
   writeAssets(out);
   out.write("index.html", renderClassPage(gradebook, [...imports.keys()]));
   const slugs = listChapters(gradebook.folder.root);
@@ -69,29 +75,27 @@ function writeCourse(out: OutputFolder, gradebook: Gradebook): void {
       out.write(getCoursePagePath(student), renderCoursePage(getClassTitle(gradebook), student, course));
 }
 
-function writeDeadline(
+function writeAssignment(
   out: OutputFolder,
   gradebook: Gradebook,
-  deadline: GradebookDeadline,
+  assignment: GradebookAssignment,
   imports: readonly string[],
 ): void {
-  const chapters = gradebook.chapters.filter(({ slug }) =>
-    deadline.chapters.some((other) => other.slug === slug),
-  );
+  const chapters = assignment.chapters.filter(({ isCollected }) => isCollected);
   if (chapters.length === 0) return;
-  const feedback = writeFeedback(out, gradebook, deadline, chapters);
+  const feedback = writeFeedback(out, gradebook, assignment, chapters);
   const downloads = [
-    ...imports.filter((file) => file.endsWith(`/${deadline.slug}.csv`)),
-    ...writeFeedbackArchives(out, gradebook, deadline, feedback),
+    ...imports.filter((file) => file.endsWith(`/${assignment.slug}.csv`)),
+    ...writeFeedbackArchives(out, gradebook, assignment, feedback),
   ].map((file) => `../${file}`);
   for (const chapter of chapters) writeChapter(out, gradebook, chapter, downloads);
 }
 
-/** Writes each student's feedback on a deadline's collected chapters, and returns each submitter's, for the platforms. */
+/** Writes each student's feedback on an assignment's collected chapters, and returns each submitter's, for the platforms. */
 function writeFeedback(
   out: OutputFolder,
   gradebook: Gradebook,
-  deadline: GradebookDeadline,
+  assignment: GradebookAssignment,
   chapters: readonly GradebookChapter[],
 ): PackedFeedback[] {
   const shared = chapters.map((chapter) => ({
@@ -100,20 +104,33 @@ function writeFeedback(
       ? readSolution(gradebook.folder.root, getChapterSlug(chapter.slug))
       : {},
   }));
-  const render = (recipient: string, marks: readonly ChapterMark[], student?: Student): PackedFeedback => {
+  const render = (
+    recipient: string,
+    marks: readonly ChapterMark[],
+    { total, changes }: Pick<FeedbackInput, "total" | "changes">,
+  ): PackedFeedback => {
     const sections = shared.flatMap(({ chapter, solution }) =>
       marks
         .filter((mark) => mark.chapter === chapter.slug)
         .map((mark) => ({ chapter, solution, mark: toStudentView(mark) })),
     );
-    const input: FeedbackInput = { site: getClassTitle(gradebook), deadline, recipient, student, sections };
+    const input: FeedbackInput = {
+      site: getClassTitle(gradebook),
+      assignment,
+      recipient,
+      total,
+      changes,
+      sections,
+    };
     return { input, files: renderFeedback(input) };
   };
   const packed: PackedFeedback[] = [];
-  for (const { student, marks } of gradebook.rows) {
-    const feedback = render(student.name, marks, student);
+  for (const row of gradebook.rows) {
+    const { student, marks } = row;
+    const changes = listAssignmentChanges(gradebook.changes, student, assignment);
+    const feedback = render(student.name, marks, { total: findAssignmentMark(row, assignment), changes });
     for (const [file, text] of feedback.files)
-      out.write(`${getFeedbackFolder({ student, deadline })}/${file}`, text);
+      out.write(`${getFeedbackFolder({ student, assignment })}/${file}`, text);
     if (feedback.input.sections.every(({ mark }) => !mark.submitter.isTeam)) packed.push(feedback);
   }
   const teamMarks = chapters.flatMap((chapter) =>
@@ -123,7 +140,8 @@ function writeFeedback(
   );
   for (const team of new Set(teamMarks.map(({ submitter }) => submitter.name))) {
     const marks = teamMarks.filter(({ submitter }) => submitter.name === team);
-    packed.push(render(team, marks));
+    const total = sumAssignment(gradebook.folder.policy, assignment, marks, undefined);
+    packed.push(render(team, marks, { total, changes: [] }));
   }
   return packed;
 }
@@ -146,10 +164,9 @@ function writeChapter(
 
 /** Canvas and Moodle show a team's feedback to all of its members, so it must leave out what concerns only one. */
 function toTeamMark(gradebook: Gradebook, chapter: GradebookChapter, mark: ChapterMark): ChapterMark {
-  const shared = {
-    ...mark,
-    ...findOverrides(gradebook.folder.policy, mark.submitter, undefined, mark.chapter),
-  };
+  const overrides = findOverrides(gradebook.folder.policy, mark.submitter, undefined, {
+    chapter: getColumnKey(mark.chapter),
+  });
   const variesByMember = listChapterMarks(gradebook, mark.chapter).some(
     ({ mark: other }) =>
       other.submitter.name === mark.submitter.name &&
@@ -158,8 +175,9 @@ function toTeamMark(gradebook: Gradebook, chapter: GradebookChapter, mark: Chapt
       other.submission?.points !== mark.submission?.points,
   );
   return {
-    ...shared,
-    points: computeFinalPoints(shared, chapter),
+    ...mark,
+    ...overrides,
+    points: computeChapterPoints(chapter, mark, overrides),
     isExcused: false,
     lateDays: undefined,
     variesByMember,

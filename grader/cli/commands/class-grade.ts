@@ -1,8 +1,11 @@
 import { availableParallelism } from "node:os";
+import { basename, resolve } from "node:path";
+import { countAssignmentChapters, findAssignment } from "#classroom/gradebook/assignments.ts";
 import {
   assertPointsPossible,
   assertTeamsUnchanged,
-  describeChapters,
+  describeAssignments,
+  type ReadDownload,
   storeIntake,
 } from "#classroom/gradebook/build-gradebook.ts";
 import {
@@ -19,8 +22,9 @@ import {
   selectColumns,
 } from "#classroom/gradebook/columns.ts";
 import { listMismatches } from "#classroom/gradebook/compare-platform.ts";
-import { countAssignmentChapters, findDeadline, groupByDeadline } from "#classroom/gradebook/deadlines.ts";
-import { assertNoOldMarks, assertRegradeFinished, readRuleState } from "#classroom/gradebook/points-rule.ts";
+import type { GradebookAssignment } from "#classroom/gradebook/gradebook.ts";
+import type { PlatformFacts } from "#classroom/gradebook/platform-facts.ts";
+import { assertCurrentPoints } from "#classroom/gradebook/points-rule.ts";
 import { getDeadline, getSubmitterClosingTimeMs } from "#classroom/gradebook/policy.ts";
 import {
   answersTo,
@@ -38,7 +42,9 @@ import { parseQueueAddress, type QueueAddress } from "#classroom/grading/queue-c
 import { createVerifiedSandboxCommand, runJob } from "#classroom/grading/run-job.ts";
 import { selectChapters } from "#classroom/handout/build.ts";
 import { assertProtocolsAreRecorded } from "#classroom/handout/changed-stubs.ts";
+import { assertRightDeadline } from "#classroom/intake/check-download.ts";
 import { readSubmissions } from "#classroom/intake/read-submissions.ts";
+import { formatNames } from "#classroom/intake/select-files.ts";
 import { formatIntakeTable, toPrintable } from "#classroom/intake/table.ts";
 import { readTimes } from "#classroom/intake/times.ts";
 import type { Intake, IntakeRow } from "#classroom/intake/types.ts";
@@ -56,8 +62,7 @@ const flags = {
     description: "the chapters in the export; without an export, the chapters to update (default: all)",
   },
   "dry-run": {
-    description:
-      "store nothing, and print the intake table or, without an export, the marks that would change",
+    description: "store nothing, and print the intake table and the marks that would change",
   },
   times: {
     placeholder: "FILE",
@@ -65,6 +70,9 @@ const flags = {
   },
   "time-zone": { placeholder: "Europe/Berlin", description: "the time zone of Moodle's grading worksheet" },
   "on-time": { description: "count work whose time is unknown as on time" },
+  "confirm-chapters": {
+    description: "accept an export that seems to be for another deadline than --chapters",
+  },
   only: { placeholder: "LOGIN", description: "grade only these students or teams, separated by commas" },
   regrade: { description: "replace the stored results that came from an earlier grader or earlier tests" },
   fresh: { description: "grade again even what is up to date; outdated results still need --regrade" },
@@ -98,10 +106,10 @@ export async function command(args: string[]): Promise<number> {
     Object.keys(values).every((name) => /^(queue|jobs)$/.test(name))
   )
     return await runAsWorker(queue, jobs);
-  assertCanPreview(exports, values);
   const stored = readClassFolder(values.class, chaptersRoot);
   const chapters = chooseChapters(stored, exports, values);
-  const folder = addPlatformFacts(stored, exports, chapters, values);
+  const newFacts = readPlatformFacts(stored, exports, chapters, values);
+  const folder = newFacts.size > 0 ? readClassFolder(stored.path, stored.root, { newFacts }) : stored;
   const slugs = [...new Set(chapters.map(getChapterSlug))];
   assertProtocolsAreRecorded(chaptersRoot, slugs);
   await assertPointsPossible(folder);
@@ -109,27 +117,33 @@ export async function command(args: string[]): Promise<number> {
   assertSameTerm(folder);
   if (!values["dry-run"]) await lockClassFolder(folder.path);
   if (!values.reassign) assertTeamsUnchanged(folder);
-  assertOneRule(folder, chapters, exports, values);
-  if (exports.length > 0) await collectSubmissions(folder, exports, chapters, values);
+  assertCurrentPoints(folder, values.regrade && values.only === undefined ? slugs : []);
+  const download = exports.length > 0 ? await readDownload(folder, exports, chapters, values) : undefined;
   let failures = 0;
   const printProgress = createProgressPrinter();
-  const grade = (target: ClassFolder) =>
-    gradeSubmissions(target, queue, {
-      ...{
-        chapters: slugs,
-        jobs,
-        includes,
-        isRegrade: values.regrade ?? false,
-        isFresh: values.fresh ?? false,
-      },
+  const storeAndGrade = async (target: ClassFolder) => {
+    if (download) storeIntake(target, chapters, { ...download, platformFacts: Object.fromEntries(newFacts) });
+    await gradeSubmissions(target, queue, {
+      chapters: slugs,
+      jobs,
+      includes,
+      isRegrade: values.regrade ?? false,
+      isFresh: values.fresh ?? false,
       onProgress(progress) {
         if (progress.problem !== undefined && progress.gradedParts.length === 0) failures++;
         printProgress(progress);
       },
     });
-  if (values["dry-run"]) return exports.length > 0 ? 0 : await previewMarks(folder, chapters, grade);
+  };
+  if (values["dry-run"]) {
+    if (download)
+      console.log(
+        "To show the marks, the new work is now graded in a temporary copy. If the table is enough, press Ctrl+C.\n",
+      );
+    return await previewMarks(folder, chapters, storeAndGrade);
+  }
   recordTerm(folder);
-  await grade(folder);
+  await storeAndGrade(folder);
   if (values.shard === undefined)
     return await publishMarks(
       folder,
@@ -140,30 +154,6 @@ export async function command(args: string[]): Promise<number> {
     `Shard ${values.shard} is done, with ${pluralize(failures, "failure")}. Pass this class folder to \`npm run class merge\`.`,
   );
   return failures === 0 ? 0 : 2;
-}
-
-function assertCanPreview(exports: readonly string[], values: Flags): void {
-  if (values["dry-run"] && values.regrade && exports.length > 0)
-    throw new UsageError(
-      "With an export, --dry-run prints only the intake table. To preview a regrade, leave the export out.",
-    );
-}
-
-/** Stops before anything is stored, if the command would leave a chapter with results from both rules for points. */
-function assertOneRule(
-  folder: ClassFolder,
-  columns: readonly string[],
-  exports: readonly string[],
-  values: Flags,
-): void {
-  const slugs = [...new Set(columns.map(getChapterSlug))];
-  // A shard publishes no marks, and the other shards regrade the rest of the class.
-  const isNamed = chooseSubmitters(folder, columns, { ...values, shard: "1/1" });
-  const keepsOldResults = (slug: string) =>
-    !values.regrade || !slugs.includes(slug) || !readRuleState(folder, slug).oldSubmitters.every(isNamed);
-  if (values.shard === undefined) assertRegradeFinished(folder, folder.chapters.filter(keepsOldResults));
-  if (exports.length > 0 || values.regrade || values.fresh)
-    assertNoOldMarks(folder, slugs.filter(keepsOldResults));
 }
 
 /** Returns the columns to collect or regrade. */
@@ -185,7 +175,9 @@ function chooseChapters(
     assertOneInstallmentEach(named ?? listed);
     return named ?? listed;
   }
-  const needless = (["times", "time-zone", "on-time"] as const).find((name) => values[name] !== undefined);
+  const needless = (["times", "time-zone", "on-time", "confirm-chapters"] as const).find(
+    (name) => values[name] !== undefined,
+  );
   if (needless) throw new UsageError(`--${needless} applies to the intake of an export, but none was given.`);
   const store = new GradebookStore(path);
   const collected = listed.filter((slug) => store.hasChapter(slug));
@@ -212,29 +204,28 @@ function assertOneInstallmentEach(columns: readonly string[]): void {
   }
 }
 
-/** Returns the class as it is with the extensions and groups in the file behind `--times`. This stores nothing. */
-function addPlatformFacts(
+/** Returns the extensions, groups and other facts in the file behind `--times`, by column. This stores nothing. */
+function readPlatformFacts(
   folder: ClassFolder,
   exports: readonly string[],
   chapters: readonly string[],
   { times: timesFile, "time-zone": timeZone }: Flags,
-): ClassFolder {
-  const { path, root, policy, roster } = folder;
+): Map<string, PlatformFacts> {
+  const { root, policy, roster } = folder;
   const submitters = chapters.flatMap((chapter) => listSubmitters(roster, chapter));
   const { moodle, canvas } = readTimes({ root, exports, chapters, roster, timesFile, timeZone }, submitters);
-  if (moodle.length + canvas.length === 0) return folder;
+  if (moodle.length + canvas.length === 0) return new Map();
   // An assignment has one due date, so its extensions say nothing about late work on a chapter that was due before.
   const getDueMs = (chapter: string) => Date.parse(policy.chapters[getColumnKey(chapter)]?.due ?? "");
   const current = chapters.filter(
     (chapter) => !chapters.some((other) => getDueMs(other) > getDueMs(chapter)),
   );
-  const newFacts = new Map(
+  return new Map(
     current.map((chapter) => [
       chapter,
       { moodle, canvas, chapterCount: countAssignmentChapters(folder, chapter, current) },
     ]),
   );
-  return readClassFolder(path, root, { newFacts });
 }
 
 /** Returns the predicate that `--only` and `--shard` describe. */
@@ -257,16 +248,22 @@ function chooseSubmitters(
     Number.parseInt(hashJson(normalizeName(submitter.name)).slice(0, 8), 16) % count === index - 1;
 }
 
-/** Reads the exports, prints the intake table, and stores everyone's work, including those whom `--only` leaves out. */
-async function collectSubmissions(
+/**
+ * Reads everyone's work from the exports, including those whom `--only` leaves out, and prints the intake table.
+ *
+ * @throws UsageError if the exports have no work, or are for another deadline.
+ */
+async function readDownload(
   folder: ClassFolder,
   exports: readonly string[],
   chapters: readonly string[],
   values: Flags,
-): Promise<void> {
+): Promise<ReadDownload> {
   const { root, roster, policy } = folder;
   const read = await readSubmissions({
-    ...{ root, exports, roster },
+    root,
+    exports,
+    roster,
     chapters: chapters.map(getChapterSlug),
     getDeadline(name, slug) {
       const submitter = findSubmitter(roster, name, slug);
@@ -296,34 +293,36 @@ async function collectSubmissions(
     ({ outcome, submitter = "" }) =>
       outcome !== "missing" || !chapters.every((chapter) => hasWork(submitter, chapter)),
   );
-  const intake = { ...read, rows: [...rows, ...(await listMismatchRows(folder, chapters, read))] };
+  const assignments = await describeAssignments(folder, new Date());
+  const intake = { ...read, rows: [...rows, ...listMismatchRows(folder, assignments, chapters, read)] };
   console.log(`${formatIntakeTable(intake)}\n`);
   for (const number of chapters.map(getColumnKey))
     if (policy.chapters[number]?.due === undefined)
       console.log(
         `Chapter ${number} has no "due" time in ${classFiles.policy}, so nothing is late or missing.\n`,
       );
-  if (values["dry-run"]) return;
+  if (!values["confirm-chapters"]) assertRightDeadline(folder, assignments, chapters, intake);
   // The wrong file or chapter would otherwise open a column of zeros.
   const opensColumn = chapters.some((chapter) => !store.hasChapter(chapter));
   if (intake.candidates.length === 0 && (opensColumn || intake.rejections.length === 0))
     throw new UsageError("Nothing was taken, so the gradebook is unchanged. The table above says why.");
-  storeIntake(folder, chapters, intake);
+  const names = exports.map((path) => basename(resolve(path)));
+  return { ...intake, source: toPrintable(formatNames(names)) };
 }
 
-async function listMismatchRows(
+function listMismatchRows(
   folder: ClassFolder,
+  assignments: readonly GradebookAssignment[],
   chapters: readonly string[],
   { candidates, rejections }: Intake,
-): Promise<IntakeRow[]> {
+): IntakeRow[] {
   const store = new GradebookStore(folder.path);
-  const deadlines = groupByDeadline(folder, await describeChapters(folder, new Date()));
   const rows = new Map<string, IntakeRow>();
   for (const slug of chapters) {
     const hasWork = (name: string) =>
       store.readReceipt(slug, name) !== undefined ||
       [...candidates, ...rejections].some(({ submitter }) => submitter === name);
-    const deadline = findDeadline(deadlines, slug);
+    const deadline = findAssignment(assignments, slug);
     for (const { submitter, text } of listMismatches(folder, { slug, deadline, hasWork }))
       rows.set(`${submitter} ${text}`, {
         outcome: "mismatch",

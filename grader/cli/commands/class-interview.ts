@@ -103,7 +103,7 @@ function chooseChapters({ folder, chapters }: Gradebook, list: string | undefine
 }
 
 /** Returns each student's mark in a column or, if they didn't hand that in, in the latest installment that they did. */
-function listLatestMarks({ rows }: Gradebook, { slug }: GradebookChapter): Omit<StudentMark, "deadline">[] {
+function listLatestMarks({ rows }: Gradebook, { slug }: GradebookChapter): Omit<StudentMark, "assignment">[] {
   return rows.flatMap(({ student, marks }) => {
     const own = marks.filter(
       ({ chapter }) => getChapterSlug(chapter) === getChapterSlug(slug) && chapter <= slug,
@@ -115,9 +115,9 @@ function listLatestMarks({ rows }: Gradebook, { slug }: GradebookChapter): Omit<
 
 /** Prepares up to `jobs` interviews at a time, and returns them in the order of the roster. */
 async function prepareAll(
-  marks: readonly Omit<StudentMark, "deadline">[],
+  marks: readonly Omit<StudentMark, "assignment">[],
   jobs: number,
-  prepare: (entry: Omit<StudentMark, "deadline">) => Promise<InterviewPlan>,
+  prepare: (entry: Omit<StudentMark, "assignment">) => Promise<InterviewPlan>,
 ): Promise<StudentInterview[]> {
   const interviews: StudentInterview[] = [];
   const queue = marks.entries();

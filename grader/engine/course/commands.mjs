@@ -141,6 +141,12 @@ export const commands = {
     summary: "Grades new submissions in sandboxes, regrades on request, and updates the gradebook.",
     exitStatus: "0 every submission was graded, 2 some were not.",
   },
+  "class undo": {
+    audience: "instructor",
+    args: "[NUMBER]",
+    summary: "Lists the downloads that have been graded, or takes back one that was a mistake.",
+    exitStatus: "0 every submission was graded, 2 some were not.",
+  },
   "class merge": {
     audience: "instructor",
     args: "DIR1 DIR2 …",

@@ -6,9 +6,10 @@ import { createTestFolder } from "#support/test-folder.ts";
 import type { MoodleParticipant } from "../intake/times.ts";
 import { explainOmittedRows, toPlatformFiles } from "../reports/csv-exports.ts";
 import { writeReports } from "../reports/write-reports.ts";
-import { listWarnings } from "./build-gradebook.ts";
-import { GradebookStore } from "./store.ts";
-import { due, first, openTestClass, policy, second } from "./test-class.ts";
+import { assertPointsPossible } from "./build-gradebook.ts";
+import { formatChange, formatMarksTable, listProblems } from "./format-marks.ts";
+import { addTestIntake, afterDue, due, first, openTestClass, policy, second } from "./test-class.ts";
+import { listWarnings } from "./warnings.ts";
 
 const path = createTestFolder();
 const { submit, update, readReport, readColumn } = openTestClass(path);
@@ -53,7 +54,7 @@ test("chapters without a deadline, or with different teams, each have their own 
   const undated = await update({ chapters: { "01": {}, "05": {} } });
   const regrouped = await update({}, "login", "login,name,team 05\nada,Ada,red\nbob,Bob,red");
   for (const { gradebook } of [undated, regrouped])
-    expect(gradebook.deadlines.map(({ slug }) => slug)).toEqual([first, second]);
+    expect(gradebook.assignments.map(({ slug }) => slug)).toEqual([first, second]);
 });
 
 test("a deadline keeps its column when it moves, and a column that is split or joined is listed for removal", async () => {
@@ -81,9 +82,9 @@ test("feedback goes to the latest upload for its own deadline, when only some ch
     "07-cap": "ada_1_20",
   };
   for (const [chapter, name] of Object.entries(entries))
-    new GradebookStore(path).addChapter(chapter, [
-      { outcome: "taken", entry: `${name}_work.zip`, submitter: "ada", details: [] },
-    ]);
+    addTestIntake(path, [chapter], {
+      rows: [{ outcome: "taken", entry: `${name}_work.zip`, submitter: "ada", details: [] }],
+    });
   const chapters = { ...policy.chapters, "02": { due }, "07": { due: "2027-02-08T23:59:00Z" } };
   writeReports((await update({ chapters })).gradebook);
   expect(new Set(readReport("01+02+05/canvas-feedback.zip").match(/ada_1_\d+/g))).toEqual(
@@ -99,9 +100,7 @@ test.each([
     const entry = `${name}_work.zip`;
     for (const chapter of chapters) {
       submit("ada", chapter, 10, days, days, { platform: "canvas", entries: [entry] });
-      new GradebookStore(path).addChapter(chapter, [
-        { outcome: "taken", entry, submitter: "ada", details: [] },
-      ]);
+      addTestIntake(path, [chapter], { rows: [{ outcome: "taken", entry, submitter: "ada", details: [] }] });
     }
   };
   collect("ada_1_12", 0, [first, second]);
@@ -137,7 +136,7 @@ test("a file that isn't scaled to Moodle's maximum is reported once", async () =
   const moodle = [{ login: "ada", email: "", group: "", maxGrade: 100 } as MoodleParticipant];
   for (const chapter of [first, second]) {
     submit("ada", chapter, 10, 0);
-    new GradebookStore(path).writePlatformFacts(chapter, { moodle, canvas: [], chapterCount: 3 });
+    addTestIntake(path, [chapter], { platformFacts: { [chapter]: { moodle, canvas: [], chapterCount: 3 } } });
   }
   const warnings = listWarnings((await update()).gradebook);
   expect(
@@ -153,4 +152,83 @@ test("someone who isn't in Moodle's worksheet is only in the files for Canvas", 
   const files = toPlatformFiles({ ...gradebook, folder: { ...gradebook.folder, platformFacts } });
   expect(parse(files.get("moodle/exam.csv") ?? "").map((row) => row[3])).toEqual(["exam", "7", "7"]);
   expect(files.get("canvas/exam.csv")).toContain("cy,,5");
+});
+
+const weighted = (firstWeight: number, secondWeight: number) => ({
+  chapters: {
+    "01": { due, points: 20, weight: firstWeight },
+    "05": { due, points: 60, weight: secondWeight },
+  },
+  components: undefined,
+});
+
+test("every report shows the assignment's mark, and the history has a change that only a weight caused", async () => {
+  submit("ada", first, 0, 0);
+  submit("ada", second, 10, 0);
+  await update(weighted(45, 5));
+  const { gradebook, changes } = await update(weighted(30, 20));
+  expect(changes.map(formatChange)).toEqual([
+    "ada, assignment 01+05: 5 → 20 (weight of 01 is now 30; weight of 05 is now 20)",
+    "ada, total: 10 → 40 (its marks or their weights changed)",
+  ]);
+  writeReports((await update(weighted(30, 20))).gradebook);
+  expect(formatMarksTable(gradebook, []).slice(0, 2)).toEqual([
+    "Student  01+05 (50)  Course %",
+    "ada              20        40",
+  ]);
+  expect(readColumn("gradebook.csv", 4).slice(0, 2)).toEqual(["assignment 01+05 (50)", "20"]);
+  expect(readColumn("canvas/01+05.csv", 5)[2]).toBe("20");
+  expect(readReport("index.html")).toMatch(/ada\/01%2B05-feedback.html"[^>]*>20<.*weight of 01 is now 30/s);
+  expect(readReport("01+05/feedback/ada/01+05-feedback.html")).toMatch(
+    /Mark: 20 of 50.*this mark changed from 5 to 20/s,
+  );
+});
+
+test("a change to scores.csv or to the roster is a change to the exports", async () => {
+  for (const chapter of [first, second]) submit("ada", chapter, 10, 0);
+  await update({}, "login,exam\nada,7");
+  const { changes } = await update(
+    {},
+    "login,exam\nada,9",
+    "login,name,status\nada,Ada,\nbob,Bob,\ncy,Cy,dropped",
+  );
+  expect(changes.map(formatChange)).toEqual([
+    "ada, exam: 7 → 9 (scores.csv changed)",
+    "cy, assignment 01+05: 0 → none (no longer enrolled)",
+  ]);
+});
+
+test("an override of the assignment settles a rejection, counts in the total, and frees its late days", async () => {
+  submit("ada", first, 10, 1);
+  submit("cy", first, 5, 0);
+  const receipt = { due, submissionIds: [], rejections: ["It is empty."] };
+  const uploads = [{ submitter: "bob", receipts: { [first]: receipt, [second]: receipt } }];
+  addTestIntake(path, [first, second], { time: afterDue(2).toISOString(), uploads });
+  const settings = { ...weighted(30, 20), late: { percentPerDay: 10, graceDays: 1 } };
+  expect(listProblems((await update(settings)).gradebook)).toEqual(["bob, assignment 01+05: It is empty."]);
+  const overrides = [
+    { for: ["ada", "bob"], assignment: "01+05", points: 25, reason: "Oral exam." },
+    { for: "cy", assignment: "01+05", adjust: 40, reason: "Found a bug." },
+  ];
+  const { gradebook } = await update({ ...settings, overrides });
+  writeReports(gradebook);
+  expect(readColumn("canvas/01+05.csv", 5).slice(2)).toEqual(["25", "25", "50"]);
+  expect(readColumn("canvas/total.csv", 5).slice(2)).toEqual(["50", "50", "100"]);
+  expect(listProblems(gradebook)).toEqual([]);
+  expect(gradebook.rows[0]?.marks[0]?.lateDays?.left).toBe(1);
+  expect(readReport("01+05/feedback/bob/01+05-feedback.html")).toMatch(
+    /^(?!.*no mark yet).*set the mark to 25: Oral exam/s,
+  );
+});
+
+test.each([
+  [{ assignment: "01" }, "isn't one of the class's assignments: 01+05"],
+  [{ assignment: "01+05", chapter: "01" }, "but not both"],
+  [{ chapter: ["01", "05"] }, 'write "assignment"'],
+  [{ assignment: "01+05", points: 81 }, "assignment 01+05 is worth at most 80"],
+])("the override %j is refused", async (fields, message) => {
+  const overrides = [{ for: "ada", points: 1, reason: "Why not.", ...fields }];
+  await expect(
+    update({ overrides }).then(({ gradebook }) => assertPointsPossible(gradebook.folder)),
+  ).rejects.toThrow(message);
 });

@@ -1,11 +1,14 @@
 import fc from "fast-check";
 import { expect, inject, test } from "vitest";
 import { sum } from "#engine/runner/score.ts";
-import { sampleGradebook, samplePart } from "../reports/sample-gradebook.ts";
-import { addDays, countDaysLate, getDeadlineEndMs, resolveTime, toLocalTime } from "./class-time.ts";
-import type { GradebookChapter } from "./gradebook.ts";
-import { computeMarks, type MarkSource, roundPoints } from "./marks.ts";
-import type { StoredResult, StoredSubmission } from "./store.ts";
+import { sampleGradebook, sampleInputs, samplePart } from "../../reports/sample-gradebook.ts";
+import { groupIntoAssignments } from "../assignments.ts";
+import { addDays, countDaysLate, getDeadlineEndMs, resolveTime, toLocalTime } from "../class-time.ts";
+import type { GradebookChapter } from "../gradebook.ts";
+import type { StoredResult, StoredSubmission } from "../store.ts";
+import type { MarkSource } from "./eligible-work.ts";
+import { computeMarks } from "./marks.ts";
+import { roundPoints } from "./points.ts";
 
 const timeZone = "America/New_York";
 const options = { seed: 1, numRuns: inject("tier") === "full" ? 600 : 60 };
@@ -87,31 +90,42 @@ function markTerm({ zone, chapters, teams, late, submissions, extensions }: Term
     maxPoints,
   }));
   const policy = {
-    ...{ timeZone: zone.timeZone, late },
+    timeZone: zone.timeZone,
+    late,
     chapters: Object.fromEntries(columns.map(({ slug, due }) => [slug, { due }])),
     extensions: extensions.map(({ student, chapter, dueMs, days }) => ({
-      ...{ for: logins[student]!, chapter: numbers[chapter]! },
+      for: logins[student]!,
+      chapter: numbers[chapter]!,
       ...(days > 0 ? { days } : { due: toTime(dueMs) }),
     })),
   };
   const stored = submissions.map(
     ({ student, chapter, timeMs }, i): StoredSubmission => ({
-      ...{ id: `${i}`, path: "", receivedAt: "", submittedAt: toTime(timeMs), chapter: numbers[chapter]! },
+      id: `${i}`,
+      path: `${i}`,
+      receivedAt: "",
+      submittedAt: toTime(timeMs),
+      chapter: numbers[chapter]!,
       submitter: teams[student]?.[chapter] ?? logins[student]!,
       origin: { platform: "folder", entries: [] },
     }),
   );
   const store: MarkSource = {
     listSubmissions: (slug, name) => stored.filter((one) => one.chapter === slug && one.submitter === name),
-    readResult: ({ id }): StoredResult => {
-      const report = { ...samplePart("01.1", [""]), points: submissions[Number(id)]!.points };
-      const inputs = { grader: "", suite: "", seedKey: "", runs: 1 };
+    readResult: ({ path }): StoredResult => {
+      const report = { ...samplePart("01.1", [""]), points: submissions[Number(path)]!.points };
+      const inputs = sampleInputs;
       return { filesHash: "", parts: [{ report, inputs, usedExports: [], codeHash: "" }] };
     },
-    ...{ readReceipt: () => undefined, readFiles: () => ({}), readExplanations: () => ({}) },
+    listIntakes: () => [],
+    readFiles: () => ({}),
+    readExplanations: () => ({}),
   };
-  const marks = computeMarks(store, { policy, roster: { students, dropped: [] } }, columns, new Date(2e12));
-  return students.map((student) => marks.flatMap((entry) => (entry.student === student ? entry.mark : [])));
+  const folder = { policy, roster: { students, dropped: [] } };
+  return computeMarks(store, folder, groupIntoAssignments(folder, columns), new Date(2e12)).map(
+    ({ assignments, lateDays }) =>
+      assignments.flatMap(({ chapters }) => chapters).map(({ mark }) => ({ ...mark, lateDays })),
+  );
 }
 
 const getTotal = (marks: readonly { points: number | undefined }[]) =>

@@ -1,0 +1,224 @@
+/* Stage 3 of marking (see marks.ts): which submission counts for each chapter, and the assignment's mark that results. */
+
+import { sum } from "#engine/runner/score.ts";
+import { getColumnKey, isInstallment } from "../columns.ts";
+import type {
+  AssignmentMark,
+  ChapterMark,
+  GradebookAssignment,
+  GradebookChapter,
+  MarkedSubmission,
+  MarkStatus,
+} from "../gradebook.ts";
+import {
+  findOverrides,
+  type GradingPolicy,
+  isExcusedFrom,
+  type MarkOverrides,
+  noOverrides,
+} from "../policy.ts";
+import type { Student } from "../roster.ts";
+import { describeSource, type ScoredSubmission, type ScoredWork } from "./earned-points.ts";
+import { applyOverrides, roundPoints, weighPoints } from "./points.ts";
+
+/** The result of stage 3: one student's mark for an assignment, and the chapters' marks that it is made of. */
+export interface CountedAssignment {
+  readonly mark: AssignmentMark;
+  /** One entry for each of its chapters that has been collected. */
+  readonly chapters: readonly CountedChapter[];
+}
+
+/** One student's mark for a chapter, with the work that it was chosen from. */
+export interface CountedChapter {
+  readonly mark: Omit<ChapterMark, "history" | "lateDays">;
+  readonly work: ScoredWork;
+}
+
+/** Marks an assignment for one student, given the scored work on each of its chapters that has been collected. */
+export function countAssignment(
+  policy: GradingPolicy,
+  assignment: GradebookAssignment,
+  works: readonly ScoredWork[],
+  student: Student,
+): CountedAssignment {
+  const chapters = works.map((work) => ({
+    work,
+    mark: countChapter(policy, work, student, isWithheld(work, works)),
+  }));
+  const marks = chapters.map(({ mark }) => mark);
+  return { mark: sumAssignment(policy, assignment, marks, student), chapters };
+}
+
+/**
+ * Returns whether a rejection keeps a chapter from counting as missing. Work that we couldn't read isn't worth 0, so the mark
+ * waits for a readable upload. But if the assignment had earned a mark before the rejected upload came, that mark stands.
+ */
+function isWithheld({ uploads }: ScoredWork, assignment: readonly ScoredWork[]): boolean {
+  const { unreadableSince, wasMissing } = uploads;
+  if (unreadableSince === undefined) return false;
+  const hadEarnedPoints = assignment
+    .flatMap(({ submissions }) => submissions)
+    .some(
+      ({ stored, marked }) => marked?.points && Date.parse(stored.receivedAt) < Date.parse(unreadableSince),
+    );
+  return !(wasMissing && hadEarnedPoints);
+}
+
+function countChapter(
+  policy: GradingPolicy,
+  work: ScoredWork,
+  student: Student,
+  withholdsMark: boolean,
+): CountedChapter["mark"] {
+  const { chapter, submitter, excluded, uploads } = work;
+  const [submission, ...otherSubmissions] = work.submissions
+    .flatMap((scored) => (scored.marked && isAimedAt(chapter, scored, withholdsMark) ? [scored.marked] : []))
+    .sort(compareSubmissions);
+  const gradingProblems = work.submissions.flatMap(listGradingProblems);
+  let status: MarkStatus = work.isOverdue ? "missing" : "pending";
+  if (submission) status = "graded";
+  else if (withholdsMark || gradingProblems.length > 0) status = "ungraded";
+
+  const key = getColumnKey(chapter.slug);
+  const isExcused = isExcusedFrom(policy, student, key);
+  const overrides = isExcused ? noOverrides : findOverrides(policy, submitter, student, { chapter: key });
+  return {
+    chapter: chapter.slug,
+    submitter,
+    status,
+    points: isExcused ? undefined : computeChapterPoints(chapter, { status, submission }, overrides),
+    maxPoints: chapter.maxPoints,
+    submission,
+    otherSubmissions,
+    timeZone: policy.timeZone,
+    due: work.due,
+    extension: work.extension,
+    override: overrides.override,
+    adjustments: overrides.adjustments,
+    isExcused,
+    problems: [...uploads.rejections, ...gradingProblems],
+    rejections: uploads.rejections,
+    ignored: submission ? (submission.origin.ignored ?? []) : listIgnoredFiles(work),
+    uploadWithoutWork: uploads.nameWithoutWork,
+    hasIgnoredDraft: excluded.hasDraft,
+    excessSubmissions: excluded.excessCount,
+    hasBetterUndatedWork: work.undatedPoints > (submission?.points ?? 0),
+  };
+}
+
+/**
+ * Returns whether a submission is work on this installment at all, which it always is for a whole chapter. One that has only
+ * another installment's parts mustn't turn pending, missing or rejected work into a graded 0.
+ */
+function isAimedAt(
+  { slug }: GradebookChapter,
+  { marked, isForOtherInstallment }: ScoredSubmission,
+  withholdsMark: boolean,
+): boolean {
+  if (!marked) return false;
+  // Work that is too late is normally shown, to explain the 0, but it mustn't hide a rejection.
+  if (isForOtherInstallment) return (withholdsMark ? marked.points : marked.rawPoints) > 0;
+  // An upload was handed in for this installment, whereas a commit isn't made for any in particular.
+  if (!isInstallment(slug) || marked.origin.platform !== "git") return true;
+  return marked.rawPoints > 0 || marked.report.parts.some(({ status }) => status !== "not-started");
+}
+
+/**
+ * Sorts the submission that counts first: the one with the most points after its penalty. A tie goes to the one that
+ * spends fewer late days, to the better work, to the less late, and then to the newer, so that the feedback is about what
+ * the student expects.
+ */
+function compareSubmissions(a: MarkedSubmission, b: MarkedSubmission): number {
+  const getTime = ({ submittedAt, receivedAt }: MarkedSubmission) => Date.parse(submittedAt ?? receivedAt);
+  return (
+    b.points - a.points ||
+    a.graceDays - b.graceDays ||
+    b.rawPoints - a.rawPoints ||
+    a.daysLate - b.daysLate ||
+    getTime(b) - getTime(a)
+  );
+}
+
+function listGradingProblems({ stored, result }: ScoredSubmission): string[] {
+  const problem = result ? result.problem : "It is waiting to be graded.";
+  return problem === undefined ? [] : [`${describeSource(stored)}: ${problem}`];
+}
+
+/** A checkout whose only work is in an ignored file yields no submission, so only the intake table knows about it. */
+function listIgnoredFiles({ chapter, submitter }: ScoredWork): string[] {
+  return chapter.intake.flatMap((row) =>
+    row.outcome === "ignored" && row.submitter === submitter.name ? row.details : [],
+  );
+}
+
+/** Returns a chapter's mark: what the submission that counts earns, or 0 for missing work, after any overrides. */
+export function computeChapterPoints(
+  { maxPoints, extraCredit = 0 }: GradebookChapter,
+  { status, submission }: Pick<ChapterMark, "status" | "submission">,
+  overrides: MarkOverrides,
+): number | undefined {
+  return applyOverrides(status === "missing" ? 0 : submission?.points, overrides, maxPoints + extraCredit);
+}
+
+/**
+ * Adds up the chapters' weighted marks, and applies the assignment's own overrides. Until each chapter has a mark or is
+ * excused, only an override can give the assignment one.
+ *
+ * @param marks The marks for those of its chapters that have been collected.
+ * @param student This is undefined for a team's shared feedback, which leaves out whatever concerns one member.
+ */
+export function sumAssignment(
+  policy: GradingPolicy,
+  assignment: GradebookAssignment,
+  marks: readonly CountedChapter["mark"][],
+  student: Student | undefined,
+): AssignmentMark {
+  const breakdown = assignment.chapters.map(({ slug, maxPoints, weight }) => {
+    const mark = marks.find(({ chapter }) => chapter === slug);
+    const key = getColumnKey(slug);
+    const isExcused = mark?.isExcused ?? (student !== undefined && isExcusedFrom(policy, student, key));
+    return { key, points: mark?.points, maxPoints, weight, isExcused };
+  });
+  const counted = breakdown.filter(({ isExcused }) => !isExcused);
+  const isExcused = counted.length === 0;
+  const isComplete = !isExcused && counted.every(({ points }) => points !== undefined);
+  const earned = roundPoints(sum(counted.map(weighPoints)));
+  const possible = roundPoints(sum(counted.map(({ weight, maxPoints }) => weight ?? maxPoints)));
+  // A platform has one maximum for the whole class, so the rest of the work stands in for an excused chapter.
+  const computedPoints = isComplete
+    ? roundPoints((earned * assignment.maxPoints) / (possible || 1))
+    : undefined;
+
+  // The chapters of an assignment have the same teams.
+  const submitter = marks[0]?.submitter;
+  const overrides =
+    submitter && !isExcused
+      ? findOverrides(policy, submitter, student, { assignment: assignment.name })
+      : noOverrides;
+  return {
+    assignment: assignment.name,
+    points: applyOverrides(computedPoints, overrides, assignment.maxPoints + assignment.extraCredit),
+    maxPoints: assignment.maxPoints,
+    isExcused,
+    breakdown,
+    earned,
+    possible,
+    computedPoints,
+    override: overrides.override,
+    adjustments: overrides.adjustments,
+  };
+}
+
+/** Returns whether an override of the whole assignment has decided or changed its mark. */
+export function isChangedByHand({
+  points,
+  override,
+  adjustments,
+}: MarkOverrides & { readonly points: number | undefined }): boolean {
+  return points !== undefined && (override !== undefined || adjustments.length > 0);
+}
+
+/** Returns what an assignment contributes to the course total so far, where an excused chapter is left out instead of scaled up. */
+export function weighAssignment(mark: AssignmentMark): number {
+  return isChangedByHand(mark) ? weighPoints({ ...mark, weight: mark.possible }) : mark.earned;
+}

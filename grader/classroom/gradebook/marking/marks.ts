@@ -1,0 +1,120 @@
+/*
+ * Computes the marks from the stored work and the policy. Start here to learn how a grade comes about.
+ *
+ * The unit is the *assignment*: all the chapters that are due at one deadline (../assignments.ts). A student hands in one
+ * upload for it, which intake splits into a *submission* for each chapter. They may upload again, and every submission is kept.
+ * Marking has three stages, each with a file and a type for its result:
+ *
+ * 1. eligible-work.ts decides which submissions are eligible, and how many days late each is. An extension acts here, by
+ *    moving the student's deadline. The result is `EligibleWork`.
+ * 2. earned-points.ts decides what each of them earns. The late penalty acts here. The result is `ScoredWork`.
+ * 3. counted-work.ts decides which one counts for each chapter, and adds the chapters up to the assignment's mark. Rejections,
+ *    excusals and overrides act here. The result is `CountedAssignment`.
+ *
+ * For example, late work loses 10% a day, and Ada has an extension of two days. She hands in work worth 12 points on time, and
+ * work worth 20 three days after the class's deadline. Both are eligible, 0 and 1 day late. They earn 12 and 18, so the second
+ * counts. Another chapter of the same assignment may still count from her first upload.
+ *
+ * Free late days (`graceDays` in class.json) are the one thing that ties assignments together. Stages 2 and 3 therefore run
+ * once for each number of them that a deadline could use, and late-days.ts picks the combination with the highest total.
+ */
+
+import { sum } from "#engine/runner/score.ts";
+import type { GradebookAssignment, LateDayAccount } from "../gradebook.ts";
+import type { GradingPolicy } from "../policy.ts";
+import { listSubmitters, type Roster, type Student } from "../roster.ts";
+import { type CountedAssignment, countAssignment, weighAssignment } from "./counted-work.ts";
+import { scoreWork } from "./earned-points.ts";
+import { type EligibleWork, type MarkSource, selectEligibleWork } from "./eligible-work.ts";
+import { allocateLateDays } from "./late-days.ts";
+
+/** All of one student's marks. */
+export interface StudentMarks {
+  readonly student: Student;
+  /** One entry for each of the class's assignments, in the order of their deadlines. */
+  readonly assignments: readonly CountedAssignment[];
+  /** This is undefined if the class has no free late days. */
+  readonly lateDays: LateDayAccount | undefined;
+}
+
+/** An assignment with the eligible work on those of its chapters that have been collected. */
+interface AssignmentWork {
+  readonly assignment: GradebookAssignment;
+  readonly works: readonly EligibleWork[];
+}
+
+/** Returns the marks of every enrolled student, in the order of the roster. */
+export function computeMarks(
+  store: MarkSource,
+  { policy, roster }: { readonly policy: GradingPolicy; readonly roster: Roster },
+  assignments: readonly GradebookAssignment[],
+  now: Date,
+): StudentMarks[] {
+  const classWork = assignments.map((assignment): AssignmentWork => {
+    const works = assignment.chapters
+      .filter(({ isCollected }) => isCollected)
+      .flatMap((chapter) =>
+        listSubmitters(roster, chapter.slug).map((submitter) =>
+          selectEligibleWork(store, policy, chapter, submitter, now),
+        ),
+      );
+    return { assignment, works };
+  });
+  return roster.students.map((student) => {
+    const ownWork = classWork.map(({ assignment, works }) => ({
+      assignment,
+      works: works.filter(({ submitter }) => submitter.members.includes(student)),
+    }));
+    return markStudent(store, policy, student, ownWork);
+  });
+}
+
+/**
+ * Runs stages 2 and 3, and spends the student's free late days. The members of a team each spend their own. If they had to
+ * spend alike, one member's work on another assignment could lower the total of the rest.
+ */
+function markStudent(
+  store: MarkSource,
+  policy: GradingPolicy,
+  student: Student,
+  ownWork: readonly AssignmentWork[],
+): StudentMarks {
+  const budget = policy.late?.graceDays ?? 0;
+  const markAssignment = ({ assignment, works }: AssignmentWork, graceDays: number) => {
+    const scored = works.map((work) => scoreWork(store, policy, work, graceDays));
+    return countAssignment(policy, assignment, scored, student);
+  };
+
+  // For each deadline, entry N has the marks that result from giving it N free days.
+  const optionsByDeadline = groupByDeadline(ownWork).map((dueTogether) => {
+    const submissions = dueTogether.flatMap(({ works }) => works).flatMap((work) => work.submissions);
+    const maxUsefulDays = Math.min(budget, Math.max(0, ...submissions.map(({ daysLate }) => daysLate)));
+    return Array.from({ length: maxUsefulDays + 1 }, (_, days) =>
+      dueTogether.map((work) => markAssignment(work, days)),
+    );
+  });
+  const weigh = (option: readonly CountedAssignment[]) =>
+    sum(option.map(({ mark }) => weighAssignment(mark)));
+  const daysByDeadline = allocateLateDays(
+    optionsByDeadline.map((options) => options.map(weigh)),
+    budget,
+  );
+
+  const assignments: CountedAssignment[] = [];
+  const spent: LateDayAccount["spent"][number][] = [];
+  for (const [deadline, days] of daysByDeadline.entries()) {
+    const chosen = optionsByDeadline[deadline]?.[days] ?? [];
+    assignments.push(...chosen);
+    const chapters = chosen.flatMap((counted) => counted.chapters).map(({ mark }) => mark.chapter);
+    if (days > 0) spent.push({ chapters: chapters.sort(), days });
+  }
+  const lateDays = budget > 0 ? { spent, left: budget - sum(daysByDeadline) } : undefined;
+  return { student, assignments, lateDays };
+}
+
+/** A deadline usually has one assignment, but chapters with different teams make several. One free day covers them all. */
+function groupByDeadline(all: readonly AssignmentWork[]): AssignmentWork[][] {
+  const getDueMs = ({ assignment: { due } }: AssignmentWork) => (due === undefined ? 0 : Date.parse(due));
+  const deadlinesMs = [...new Set(all.map(getDueMs))].sort((a, b) => a - b);
+  return deadlinesMs.map((dueMs) => all.filter((work) => getDueMs(work) === dueMs));
+}
