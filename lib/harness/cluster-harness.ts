@@ -116,7 +116,10 @@ export class ClusterHarness extends ClusterDriver {
     const faults = listTakeoverFaults(scenario);
     const excluded = faultsByMove.filter(([, kinds]) => !kinds.some((kind) => faults.includes(kind)));
     return new ClusterHarness({
-      ...{ sim, events, finish, immuneNodes },
+      sim,
+      events,
+      finish,
+      immuneNodes,
       requests: {},
       crashable: faults.includes("crash") ? sim.nodeIds.filter((id) => !immuneNodes.includes(id)) : [],
       excludedKinds: ["send", ...excluded.map(([kind]) => kind)],

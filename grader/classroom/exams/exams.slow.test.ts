@@ -45,12 +45,10 @@ test("the largest answer grid, the largest answer sheet and the largest question
   const event =
     " 25    135 ms  n1's app ⇢ n3  AppendEntries term = 1, command = put x 400  ✗ lost by the network";
   const question = {
-    ...{
-      part: "12.2",
-      fingerprint: "",
-      answer: 0,
-      explanation: "It does. ".repeat(20),
-    },
+    part: "12.2",
+    fingerprint: "",
+    answer: 0,
+    explanation: "It does. ".repeat(20),
     setting: "There are five servers. ".repeat(12),
     run: [...Array<string>(24).fill(event), `SELECT ${"amount, ".repeat(13)}`],
     question: "What happens next? ".repeat(10),

@@ -47,8 +47,11 @@ const getPort = ({ port }: URL) => Number(port || 6379);
 /** Returns BullMQ's connection options. Commands wait out a Redis outage instead of failing. */
 export function getConnectionOptions({ url, password }: QueueAddress): object {
   const connection = {
-    ...{ host: getHost(url), port: getPort(url), db: Number(url.pathname.slice(1)) },
-    ...{ username: decodeURIComponent(url.username) || undefined, password },
+    host: getHost(url),
+    port: getPort(url),
+    db: Number(url.pathname.slice(1)),
+    username: decodeURIComponent(url.username) || undefined,
+    password,
     ...(url.protocol === "rediss:" && { tls: {} }),
     maxRetriesPerRequest: null,
   };

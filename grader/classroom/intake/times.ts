@@ -232,7 +232,11 @@ function parseWorksheet(
     const remarks = status.split(/\s-(?=\s|$)/).map((remark) => remark.trim());
     const findRemark = (pattern: RegExp) => remarks.map((remark) => pattern.exec(remark)?.[1]).find(Boolean);
     return {
-      ...{ id: identifier.replace(/\D/g, ""), name, email, login, group },
+      id: identifier.replace(/\D/g, ""),
+      name,
+      email,
+      login,
+      group,
       timeMs: modified === undefined ? undefined : Date.parse(modified),
       status: statuses.find(([start]) => status.startsWith(start))?.[1],
       extension: readTime(findRemark(/^Extension granted until:?\s*(.+)/)),

@@ -155,7 +155,11 @@ export class DatabaseInspector {
     const changed = new Set([received && this.#recordMessage(received)]);
     const { self, disk, random, now, monotonicNow } = ctx;
     handler({
-      ...{ self, now, monotonicNow, random, disk },
+      self,
+      now,
+      monotonicNow,
+      random,
+      disk,
       clock: () => ctx.clock(),
       setTimer: (timer, delayMs) => ctx.setTimer(timer, delayMs),
       cancelTimer: (timer) => ctx.cancelTimer(timer),

@@ -116,13 +116,11 @@ export class SqlPrompt {
     const id = chooseGateway();
     const { Client } = (await import("pg")).default;
     const client = new Client({
-      ...{
-        host: loopback,
-        port: supervisor.clientPorts[id],
-        user: "workbook",
-        database: "postgres",
-        ssl: false,
-      },
+      host: loopback,
+      port: supervisor.clientPorts[id],
+      user: "workbook",
+      database: "postgres",
+      ssl: false,
       connectionTimeoutMillis: timeoutMs,
       query_timeout: timeoutMs,
       types: { getTypeParser: () => String },

@@ -72,7 +72,17 @@ export class RunObserver {
     const isPublic = /^(send|message|lost)$/.test(kind) || (isLogWrite && history.access.hasLog);
     const before = this.observe(event.before);
     return {
-      ...{ index, kind, ms, actor, peer, cause, reason, links, trigger, isDuplicate, before },
+      index,
+      kind,
+      ms,
+      actor,
+      peer,
+      cause,
+      reason,
+      links,
+      trigger,
+      isDuplicate,
+      before,
       message: isPublic ? event.message : {},
       request: handler.kind === "message" ? handler.message : {},
       sends: this.#sends.get(handler.index) ?? [],
@@ -92,7 +102,14 @@ export class RunObserver {
     const requestCount = requests.length;
     const replyCount = replies.length;
     const observed: ActorState = {
-      ...{ id, kind, isUp, isPaused, operation, sentBeforeCrash, receivedBeforeCrash, queried },
+      id,
+      kind,
+      isUp,
+      isPaused,
+      operation,
+      sentBeforeCrash,
+      receivedBeforeCrash,
+      queried,
       ...(host !== undefined && { host }),
       run: this.#run,
       findOnDisk: (text) => findOnDisk(state, text),

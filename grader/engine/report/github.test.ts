@@ -10,13 +10,21 @@ const folder = createTestFolder();
 const failedTest = (name: string, message: string) => ({ name, status: "failed", message }) as const;
 const part = { title: "Add, then count", maxPoints: 5, stretch: false } as const;
 const report: GradeReport = {
-  ...{ schema: 1, seed: 1, points: 7, maxPoints: 10 },
+  schema: 1,
+  seed: 1,
+  points: 7,
+  maxPoints: 10,
   chapters: [
     {
-      ...{ chapter: "90-counter", points: 7, maxPoints: 10 },
+      chapter: "90-counter",
+      points: 7,
+      maxPoints: 10,
       parts: [
         {
-          ...{ ...part, part: "90.1", points: 2, status: "failed" },
+          ...part,
+          part: "90.1",
+          points: 2,
+          status: "failed",
           tests: [
             { name: "one", status: "passed", message: "" },
             failedTest("two", "50 %\nwas lost. (exercises/90-counter/add.ts:7)"),

@@ -12,7 +12,10 @@ function createVerdict(isBroken: boolean): ChapterVerdict {
     scorePart(part, {
       outcomes: new Map(isBroken ? [] : part.tests.map((name) => [name, { status: "passed", message: "" }])),
       missing: { message: "The suite cannot be loaded.", isGraderError: true },
-      ...{ output: [], omittedLines: 0, typeErrors: [], todos: [] },
+      output: [],
+      omittedLines: 0,
+      typeErrors: [],
+      todos: [],
     }),
   );
   return scoreChapter(rubric, parts, []);

@@ -134,7 +134,11 @@ export class NodeHistory {
     const before = read(first.memory, first.written);
     const after = read(last.memory, last.written);
     return {
-      ...{ where, path, name: nameField({ where, path }), before, after },
+      where,
+      path,
+      name: nameField({ where, path }),
+      before,
+      after,
       isChanged: !areEqual(before, after),
       isUnsynced: !areEqual(after, read(last.memory, last.durable)),
       isSetting: where === "memory" && this.#isSetting(path),

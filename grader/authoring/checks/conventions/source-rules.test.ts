@@ -129,6 +129,7 @@ test.each([
   ["lib/sim/a.test.ts", "tuple", "let [a = 0, b] = [c, d] as const;"],
   ["grader/suites/05-a/model/b.ts", "tuple", "if (c) [this.a, this.b] = [a, b];"],
   ["lib/sim/a.ts", "tuple", "[a, b] = [b, a + b];"],
+  ["lib/sim/a.ts", "packs fields", "const a = { ...{ b, c }, d };"],
 ])("%s is rejected with %j (%#)", (path, message, text) => {
   expect(lint(path, text)).toContain(message);
 });

@@ -48,7 +48,7 @@ export function lintSource({ path, text, tree, imports }: ParsedSource): string[
     const message =
       checkSyntax(path, node) ??
       (usesBrowser ? checkSingleRead(text, node) : undefined) ??
-      (mayPackTuples ? undefined : checkPackedTuple(text, node)) ??
+      (mayPackTuples ? undefined : (checkPackedTuple(text, node) ?? checkPackedFields(node, parent))) ??
       (mustBeDeterministic ? checkDeterminism(node, parent) : undefined) ??
       (isTest
         ? undefined
@@ -146,6 +146,17 @@ function checkPackedTuple(text: string, node: AstNode): string | undefined {
       .join();
   const isSwap = listElements(targets.elements) === listElements(values.elements);
   return isSwap ? undefined : "packs assignments into a tuple; give each its own statement";
+}
+
+/** Reports `{ ...{ a, b }, c }`, whose only effect is to keep the formatter from giving each field a line. */
+function checkPackedFields(node: AstNode, parent: AstNode | undefined): string | undefined {
+  const isPacked =
+    node.type === "SpreadElement" &&
+    parent?.type === "ObjectExpression" &&
+    node.argument.type === "ObjectExpression";
+  return isPacked
+    ? "packs fields into a spread; list them directly, however long the record gets"
+    : undefined;
 }
 
 /** The modules through which a test gets a browser or a page. */

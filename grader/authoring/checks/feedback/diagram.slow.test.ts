@@ -33,8 +33,14 @@ function draw(recording: Recording): string {
       rows: stackRows(run.events, () => true, { gap: 0, measureEvent: () => rowHeight }),
       layout: layOutLanes(recording, run.events, new Set(), 60 * recording.actors.length),
       writer: new RowWriter(recording, run.events, new Set()),
-      ...{ lineLength: 45, maxHeight: 400, current: 1, server: undefined, renderedHeight: 1e9 },
-      ...{ onSelect: ignore, onSelectServer: ignore, onExpand: ignore },
+      lineLength: 45,
+      maxHeight: 400,
+      current: 1,
+      server: undefined,
+      renderedHeight: 1e9,
+      onSelect: ignore,
+      onSelectServer: ignore,
+      onExpand: ignore,
     }),
   );
 }

@@ -104,7 +104,12 @@ export class TakeoverSession {
     const isOver = failure !== undefined || driver.isOver;
     const stage = describeTakeoverStage({ driver, recording, firstIndex, latest: repeated, next, isOver });
     return {
-      ...{ played, previous, recording, firstIndex, failure, setup: original.setup },
+      played,
+      previous,
+      recording,
+      firstIndex,
+      failure,
+      setup: original.setup,
       hasHistory: hasHistory(played),
       handlerIndex: findHandlerIndex(recording, firstIndex, repeated),
       stage: { ...stage, caption: narrateSince(recording, firstIndex, wait) },
@@ -142,7 +147,11 @@ export class TakeoverSession {
     const latest = skipped.at(-1)?.index === moveRows.length - 1 ? undefined : driver.moves.at(-1);
     const stage = describeTakeoverStage({ driver, recording, firstIndex, latest, isOver: driver.isOver });
     return {
-      ...{ played, recording, firstIndex, setup: original.setup, next: undefined },
+      played,
+      recording,
+      firstIndex,
+      setup: original.setup,
+      next: undefined,
       previous: { ...played, moves: played.moves.slice(0, -1) },
       hasHistory: hasHistory(played),
       handlerIndex: findHandlerIndex(recording, firstIndex, latest),

@@ -31,7 +31,11 @@ export async function checkSandbox(command?: SandboxCommand): Promise<SandboxChe
     const port = await listen(servers[0], { host: "127.0.0.1", port: 0 });
     await listen(servers[1], { path: socket });
     const output = await runAttempts(command ?? (await createSandboxCommand("escapes")), {
-      ...{ secret: folder, file, folder, port, socket },
+      secret: folder,
+      file,
+      folder,
+      port,
+      socket,
       pid: process.pid,
     });
     return Object.keys(escapeAttempts).map((guarantee) => {

@@ -180,8 +180,16 @@ export class ReaderModel
     const waitMs = this.#listWaiting().length > 0 ? this.#config.retryMs : 0;
     const count = this.#readIndexCount;
     const record: QueryRecord = {
-      ...{ request, startMs, startPosition: this.#position, incarnation, earlierReadIndexCount: count },
-      ...{ readStateTimes: [], replies: [], stores: [], selectCount: 0, isComplete: false },
+      request,
+      startMs,
+      startPosition: this.#position,
+      incarnation,
+      earlierReadIndexCount: count,
+      readStateTimes: [],
+      replies: [],
+      stores: [],
+      selectCount: 0,
+      isComplete: false,
     };
     this.#queries.set(request.seq, record);
     const { missingRequest } = anomalies;
