@@ -135,8 +135,7 @@ function* listReasons(
   if (replacement) yield replacement;
   else if (statuses[0] !== statuses[1] && after.counted === undefined) {
     if (statuses[1] === "ungraded") yield "new submission couldn't be graded";
-    else if (statuses[0] === "ungraded")
-      yield "upload replaced or taken back";
+    else if (statuses[0] === "ungraded") yield "upload replaced or taken back";
     else yield describeDeadlineChange(before, after) ?? "deadline passed";
   }
   for (const id of [before.counted ?? "", after.counted ?? ""]) {

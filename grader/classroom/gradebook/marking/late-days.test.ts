@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, inject, test } from "vitest";
+import { sampleGradebook, sampleInputs, samplePart } from "#classroom/reports/sample-gradebook.ts";
 import { sum } from "#engine/runner/score.ts";
-import { sampleGradebook, sampleInputs, samplePart } from "../../reports/sample-gradebook.ts";
 import { groupIntoAssignments } from "../assignments.ts";
 import { addDays, countDaysLate, getDeadlineEndMs, resolveTime, toLocalTime } from "../class-time.ts";
 import type { GradebookChapter } from "../gradebook.ts";
