@@ -382,7 +382,9 @@ function checkUploads(
     }
 }
 
-test("the exports and the preview are right after any history of uploads, undone intakes and edits of the policy", async () => {
+test("the exports and the preview are right after any history of uploads, undone intakes and edits of the policy", {
+  timeout: 900_000,
+}, async () => {
   const histories = fc.array(event, { minLength: 3, maxLength: 9, size: "max" });
   await fc.assert(fc.asyncProperty(histories, checkHistory), {
     numRuns: inject("tier") === "full" ? 200 : 15,
