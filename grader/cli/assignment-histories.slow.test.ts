@@ -9,6 +9,7 @@ import fc from "fast-check";
 import { afterAll, expect, inject, test, vi } from "vitest";
 import { storeIntake, updateGradebook } from "#classroom/gradebook/build-gradebook.ts";
 import type { ClassFolder } from "#classroom/gradebook/class-folder.ts";
+import { recordPublication } from "#classroom/gradebook/export-history.ts";
 import { formatChange } from "#classroom/gradebook/format-marks.ts";
 import { GradebookStore, hashJson } from "#classroom/gradebook/store.ts";
 import { gradeClass } from "#classroom/grading/batch.ts";
@@ -92,6 +93,15 @@ class Term {
     return [...days].map((day) => keys.filter((one) => this.dueDays[one] === day));
   }
 
+  isCollected(key: string): boolean {
+    return this.collections.some(({ week }) => weeks[week]!.includes(key));
+  }
+
+  isCollectedAfterDeadline(name: string, key: string, collections: readonly Collection[]): boolean {
+    const dueDay = this.dueDays[key]! + (this.extraDays.get(`${name} ${key}`) ?? 0);
+    return collections.some(({ week, day }) => weeks[week]!.includes(key) && day > dueDay);
+  }
+
   /** Writes class.json, without the overrides that it would be refused for. */
   savePolicy(): ClassFolder {
     const names = this.listAssignments().map((group) => group.join("+"));
@@ -141,6 +151,10 @@ function isRejected(upload: Upload, week: number, key: string): boolean {
   return isUseless || getState(upload, week, toNumber(key)) === "ambiguous";
 }
 
+function hasWorkOn(upload: Upload, week: number, assignment: readonly string[]): boolean {
+  return assignment.some((one) => getState(upload, week, toNumber(one)) === "present");
+}
+
 /** Returns the points of each upload that is work on a chapter or installment, as the class reference describes them. */
 function listEarnings(term: Term, name: string, key: string, collections = term.collections) {
   const dueDay = term.dueDays[key]! + (term.extraDays.get(`${name} ${key}`) ?? 0);
@@ -161,20 +175,26 @@ function computeChapter(
   key: string,
   assignment: readonly string[],
 ): number | undefined {
-  const listOwn = (one: string) => term.collections.filter(({ week }) => weeks[week]!.includes(one));
-  if (listOwn(key).length === 0) return undefined;
+  if (!term.isCollected(key)) return undefined;
   const earnings = listEarnings(term, name, key);
   if (earnings.length > 0) return Math.max(...earnings);
-  const handedIn = listOwn(key).filter(({ uploads }) => uploads[name]);
-  const [first] = handedIn;
-  if (!first || handedIn.some(({ week, uploads }) => !isRejected(uploads[name]!, week, key))) return 0;
-  const earlier = term.collections.slice(0, term.collections.indexOf(first));
-  const wasMissing =
-    first !== listOwn(key)[0] && first.day > term.dueDays[key]! + (term.extraDays.get(`${name} ${key}`) ?? 0);
-  const hadEarned = assignment.some(
-    (one) => listOwn(one).length > 0 && listEarnings(term, name, one, earlier).some(Boolean),
-  );
-  return wasMissing && hadEarned ? 0 : undefined;
+
+  // This replays the term as "Rejected uploads" in the class reference tells it.
+  let state: "open" | "waiting" | "stands" = "open";
+  for (const [i, { week, uploads }] of term.collections.entries()) {
+    const upload = uploads[name];
+    if (!upload || !weeks[week]!.includes(key)) continue;
+    if (!isRejected(upload, week, key)) {
+      if (hasWorkOn(upload, week, assignment)) return 0;
+    } else if (state === "open") {
+      const earlier = term.collections.slice(0, i);
+      const hasPoints = assignment.some(
+        (one) => term.isCollected(one) && listEarnings(term, name, one, earlier).some(Boolean),
+      );
+      state = hasPoints && term.isCollectedAfterDeadline(name, key, earlier) ? "stands" : "waiting";
+    }
+  }
+  return state === "waiting" ? undefined : 0;
 }
 
 const round = (value: number) => Math.round(value * 100 + 1e-7) / 100;
@@ -342,6 +362,7 @@ async function checkHistory(history: readonly TermEvent[]): Promise<void> {
     await command(folder);
     const { gradebook, changes } = await updateGradebook(folder);
     writeReports(gradebook);
+    recordPublication(folder);
 
     const after = readExports();
     expect(after, "the exports match the calculation").toEqual(computeExports(term));
@@ -367,14 +388,22 @@ function checkUploads(
       const cell = `${name}, assignment ${assignment.join("+")}`;
       const upload = uploads[name];
       const counted = assignment.filter((one) => !term.excused.has(`${name} ${one}`));
-      if (upload && counted.length > 0 && !assignment.some((one) => isRejected(upload, week, one)))
+      const isReadable =
+        upload &&
+        hasWorkOn(upload, week, assignment) &&
+        !assignment.some((one) => isRejected(upload, week, one));
+      if (isReadable && counted.length > 0)
         expect(after.has(cell), "a readable upload gets a mark").toBe(true);
-      // The clock of these tests is past every deadline, so it gives marks that would really still be pending.
-      const isOverdue = assignment.every(
-        (one) => term.today > term.dueDays[one]! + (term.extraDays.get(`${name} ${one}`) ?? 0),
-      );
+      // A 0 for an absent chapter is provisional until a download from after the deadline, or a readable upload, confirms it.
+      const earlier = term.collections.slice(0, -1);
+      const isConfirmed = (one: string) =>
+        term.isCollectedAfterDeadline(name, one, earlier) ||
+        earlier.some((old) => {
+          const own = old.week === week ? old.uploads[name] : undefined;
+          return own && hasWorkOn(own, week, assignment) && !isRejected(own, week, one);
+        });
       const earned = Number.parseFloat(before.get(cell) ?? "0");
-      if (isOverdue && earned > 0)
+      if (assignment.every(isConfirmed) && earned > 0)
         expect(
           Number.parseFloat(after.get(cell) ?? ""),
           "no upload takes away what was earned",

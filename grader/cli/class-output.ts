@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { updateGradebook } from "#classroom/gradebook/build-gradebook.ts";
 import { type ClassFolder, classFiles } from "#classroom/gradebook/class-folder.ts";
+import { recordPublication } from "#classroom/gradebook/export-history.ts";
 import {
   formatChange,
   formatGains,
@@ -12,6 +13,7 @@ import {
   listAwaitedMarks,
   listProblems,
 } from "#classroom/gradebook/format-marks.ts";
+import type { MarkChange } from "#classroom/gradebook/gradebook.ts";
 import type { Submitter } from "#classroom/gradebook/roster.ts";
 import { listWarnings } from "#classroom/gradebook/warnings.ts";
 import { type BatchProgress, describeOutdatedResults } from "#classroom/grading/batch.ts";
@@ -60,7 +62,7 @@ export async function publishMarks(
   chapters: readonly string[],
   includes: (submitter: Submitter) => boolean = () => true,
 ): Promise<number> {
-  const { gradebook, changes: all } = await updateGradebook(folder);
+  const { gradebook, changes: all, interrupted } = await updateGradebook(folder);
   // The table has the marks of a new column.
   const changes = all.filter(({ isFirstExport }) => !isFirstExport);
   const shown = {
@@ -73,7 +75,8 @@ export async function publishMarks(
   const warnings = listWarnings(gradebook);
   formatMarksTable(shown, chapters).forEach(printLine);
   printSection(`${pluralize(changes.length, "earlier mark")} changed:`, changes.map(formatChange));
-  if (changes.length === 0) console.log("\nNo earlier mark changed.");
+  if (changes.length + interrupted.length === 0) console.log("\nNo earlier mark changed.");
+  printInterrupted(interrupted);
   await printOutdatedResults(folder);
   printSection(
     "A course total with ≥ is only a lower bound, until these marks are in:",
@@ -86,6 +89,7 @@ export async function publishMarks(
     explainOmittedRows(gradebook, 10),
   );
   const { classPage, replacedColumns } = writeReports(gradebook);
+  recordPublication(folder);
   if (replacedColumns.length > 0)
     printSection("Each assignment has one column, so these earlier columns are no longer exported:", [
       ...replacedColumns.map((title) => `  ${title}`),
@@ -124,17 +128,24 @@ export async function previewMarks(
   } finally {
     release();
   }
-  const { gradebook, changes } = await updateGradebook(copy);
+  const { gradebook, changes, interrupted } = await updateGradebook(copy);
   process.off("exit", removeCopy);
   removeCopy();
   const problems = listProblems(gradebook, chapters);
-  console.log(
-    changes.length === 0 ? "No mark would change." : `${pluralize(changes.length, "mark")} would change:`,
-  );
+  if (changes.length > 0) console.log(`${pluralize(changes.length, "mark")} would change:`);
+  else if (interrupted.length === 0) console.log("No mark would change.");
   formatGains(changes).forEach(printLine);
+  printInterrupted(interrupted);
   printSection("Not graded:", problems);
   console.log("\nNothing was stored. To go ahead, run the command without --dry-run.");
   return problems.length === 0 ? 0 : 2;
+}
+
+function printInterrupted(changes: readonly MarkChange[]): void {
+  printSection(
+    "An earlier run was interrupted, so these changes may not have been exported before:",
+    changes.map(formatChange),
+  );
 }
 
 async function printOutdatedResults(folder: ClassFolder): Promise<void> {

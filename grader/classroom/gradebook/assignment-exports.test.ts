@@ -198,6 +198,17 @@ test("a change to scores.csv or to the roster is a change to the exports", async
   ]);
 });
 
+test("a file that disappears and returns isn't taken for a new one", async () => {
+  for (const chapter of [first, second]) submit("ada", chapter, 10, 0);
+  await update({}, "login,exam\nada,7");
+  await update();
+  const { gradebook } = await update({}, "login,exam\nada,9");
+  expect(gradebook.changes.map(formatChange)).toEqual([
+    "ada, exam: 7 → none (exam.csv is no longer exported)",
+    "ada, exam: none → 9 (scores.csv changed)",
+  ]);
+});
+
 test("an override of the assignment settles a rejection, counts in the total, and frees its late days", async () => {
   submit("ada", first, 10, 1);
   submit("cy", first, 5, 0);

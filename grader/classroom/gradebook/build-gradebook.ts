@@ -92,19 +92,29 @@ export async function readGradebook(folder: ClassFolder, now = new Date()): Prom
   return (await buildGradebook(folder, now)).gradebook;
 }
 
-/** Applies the current policy to the stored results, and records the marks. Returns how the exports differ from the last ones. */
+/**
+ * Applies the current policy to the stored results, and records the marks. `changes` says how the exports differ from the last
+ * record. `interrupted` has the changes of earlier runs that never got as far as `recordPublication`.
+ */
 export async function updateGradebook(
   folder: ClassFolder,
   now = new Date(),
-): Promise<{ readonly gradebook: Gradebook; readonly changes: readonly MarkChange[] }> {
-  const { gradebook, changes, exportHistory, chapterHistories } = await buildGradebook(folder, now);
+): Promise<{
+  readonly gradebook: Gradebook;
+  readonly changes: readonly MarkChange[];
+  readonly interrupted: readonly MarkChange[];
+}> {
+  const { gradebook, changes, interrupted, exportHistory, chapterHistories } = await buildGradebook(
+    folder,
+    now,
+  );
   const store = new GradebookStore(folder.path);
   // This comes first, because its reasons come from comparing the marks with the chapters' histories as they were.
   store.writeExportHistory(exportHistory);
   for (const [chapter, entries] of chapterHistories) store.writeHistory(chapter, [...entries.values()]);
   for (const chapter of gradebook.chapters)
     if (chapter.isSolutionReleased) store.recordRelease(chapter.slug, now);
-  return { gradebook, changes };
+  return { gradebook, changes, interrupted };
 }
 
 /** The entries of each chapter's history.json, by normalized login. Those of students who have left stay in it. */
@@ -142,10 +152,11 @@ async function buildGradebook(folder: ClassFolder, now: Date) {
     };
   });
   const current = { folder, time, chapters, assignments, rows };
-  const { history: exportHistory, changes } = reviseExportHistory(current, revised);
+  const { history: exportHistory, changes, interrupted } = reviseExportHistory(current, revised);
   return {
     gradebook: { ...current, changes: exportHistory.changes },
     changes,
+    interrupted,
     exportHistory,
     chapterHistories,
   };

@@ -21,6 +21,8 @@ export interface ExportHistory {
   readonly cells: readonly RecordedCell[];
   /** Every change so far, oldest first. */
   readonly changes: readonly MarkChange[];
+  /** The changes that may not have reached the files yet, because the history is written before them. */
+  readonly unpublished?: readonly MarkChange[];
 }
 
 interface RecordedCell {
@@ -32,24 +34,31 @@ interface RecordedCell {
 }
 
 /**
- * Returns the history with the gradebook's current numbers, and the changes that this adds to it.
+ * Returns the history with the gradebook's current numbers, the changes that this adds to it, and those that an interrupted run
+ * added without exporting them.
  *
  * @param revised The chapters' marks that have changed since the history was last recorded.
  */
 export function reviseExportHistory(
   gradebook: Omit<Gradebook, "changes">,
   revised: ReadonlySet<ChapterMark>,
-): { readonly history: ExportHistory; readonly changes: readonly MarkChange[] } {
+): {
+  readonly history: ExportHistory;
+  readonly changes: readonly MarkChange[];
+  readonly interrupted: readonly MarkChange[];
+} {
   const { folder, time } = gradebook;
   const columns = listExportedColumns(gradebook);
-  const previous =
-    new GradebookStore(folder.path).readExportHistory<ExportHistory>() ?? readOldExports(folder, columns);
+  const recorded = new GradebookStore(folder.path).readExportHistory<ExportHistory>();
+  const previous = recorded ?? readOldExports(folder, columns);
+  // If an old folder has lost its reports, only the chapters' histories show that a mark is a revision.
+  const hasNoRecord = !recorded && previous.cells.length === 0;
   const getId = ({ file, login }: RecordedCell) => `${file}/${normalizeName(login)}`;
   const unmatched = new Map(previous.cells.map((cell) => [getId(cell), cell]));
   const cells: RecordedCell[] = [];
   const changes: MarkChange[] = [];
   for (const column of columns) {
-    const isFirstExport = !previous.cells.some(({ file }) => file === column.file);
+    const wasExported = [...previous.cells, ...previous.changes].some(({ file }) => file === column.file);
     for (const cell of column.cells) {
       const current = recordCell(column, cell);
       const old = unmatched.get(getId(current));
@@ -57,12 +66,9 @@ export function reviseExportHistory(
       cells.push(current);
       if (isSameMark(old?.mark, current.mark)) continue;
       const { file, login, mark: after } = current;
-      const reasons = [
-        ...(column.assignment
-          ? explainChapters(selectMarks(column.assignment, cell.row.marks), revised)
-          : []),
-        ...compareSettings(old, current),
-      ];
+      const marks = column.assignment ? selectMarks(column.assignment, cell.row.marks) : [];
+      const isFirstExport = hasNoRecord ? !marks.some((mark) => revised.has(mark)) : !wasExported;
+      const reasons = [...explainChapters(marks, revised), ...compareSettings(old, current)];
       if (reasons.length === 0) reasons.push(describeOtherCause(column, old?.mark, after));
       changes.push({ time, file, login, before: old?.mark, after, reasons, isFirstExport });
     }
@@ -73,7 +79,20 @@ export function reviseExportHistory(
     changes.push({ time, file, login, before, after: undefined, reasons, isFirstExport: false });
   }
   const lasting = changes.filter(({ isFirstExport }) => !isFirstExport);
-  return { history: { cells, changes: [...previous.changes, ...lasting] }, changes };
+  const interrupted = previous.unpublished ?? [];
+  const history = {
+    cells,
+    changes: [...previous.changes, ...lasting],
+    unpublished: [...interrupted, ...lasting],
+  };
+  return { history, changes, interrupted };
+}
+
+/** Notes that the files now have every recorded change. */
+export function recordPublication({ path }: ClassFolder): void {
+  const store = new GradebookStore(path);
+  const history = store.readExportHistory<ExportHistory>();
+  if (history?.unpublished?.length) store.writeExportHistory({ ...history, unpublished: [] });
 }
 
 function isSameMark(a: ExportedMark | undefined, b: ExportedMark | undefined): boolean {
@@ -106,8 +125,8 @@ function recordCell(
 
 function compareSettings(old: RecordedCell | undefined, { settings: after = {} }: RecordedCell): string[] {
   // Without a record of the weights, nobody can say that they have changed.
-  const { override, adjustment, ...unknown } = after;
-  const before = old?.settings ?? unknown;
+  const { override, adjustment, ...assumedUnchanged } = after;
+  const before = old?.settings ?? assumedUnchanged;
   return Object.keys({ ...before, ...after })
     .filter((subject) => before[subject] !== after[subject])
     .map((subject) => after[subject] ?? `${subject} removed`);

@@ -96,7 +96,7 @@ export interface AssignmentMark extends MarkOverrides {
   /** The sum of their weights, which is less than `maxPoints` if one is excused. */
   readonly possible: number;
   /** The mark before the assignment's own overrides: `earned`, scaled from `possible` to `maxPoints`. */
-  readonly computedPoints: number | undefined;
+  readonly pointsBeforeOverrides: number | undefined;
 }
 
 /** The marks of one student. */
@@ -276,6 +276,6 @@ export interface MarkChange {
   /** This is undefined if they have none any more. */
   readonly after: ExportedMark | undefined;
   readonly reasons: readonly string[];
-  /** Whether the last export had no such file. */
+  /** Whether no earlier export had such a file. */
   readonly isFirstExport: boolean;
 }

@@ -163,6 +163,8 @@ function describeReplacement(before: MarkBasis, after: MarkBasis): string | unde
   const added = Object.keys(after.submissions).filter((id) => !before.submissions[id]);
   if (isGone && before.counted?.startsWith("undated") && added.length > 0)
     return "time of submission is now known";
+  if (isGone && after.counted?.startsWith("undated") && added.includes(after.counted))
+    return "time of submission taken back";
   if (added.includes(after.counted ?? "")) return "new submission";
   return isGone ? "submission taken back" : undefined;
 }

@@ -58,6 +58,16 @@ test("a rejection that was left behind by a corrected upload is settled", async 
   expect(await readMarks()).toEqual([18, undefined, 80]);
 });
 
+test("the same reason in another download doesn't make a rejected upload a later one", async () => {
+  writeOldSubmission(first, "ada", 0);
+  writeOldSubmission(second, "bob", 1);
+  for (const chapter of [first, second]) {
+    writeOldReceipt(chapter, "ada", ["It has no time."]);
+    write(`${chapter}/intake.json`, [{ outcome: "rejected", entry: chapter, submitter: "ada", details: [] }]);
+  }
+  expect((await readMarks())[0]).toBeUndefined();
+});
+
 test("the platform's extensions still apply, and an old intake can be taken back after a new one", async () => {
   writeOldSubmission(first, "ada", 2);
   const moodle = [{ login: "ada", email: "", group: "", extension: afterDue(1).toISOString() }];
@@ -79,6 +89,17 @@ test("the first changes are measured against the files that were last exported",
   expect((await update()).changes.map((change) => formatChange(change).split(" (")[0])).toEqual([
     "bob, assignment 01+05: none → 0",
     "cy, assignment 01+05: 75 → 80",
+  ]);
+});
+
+test("without the exported files, a mark that differs from its chapter's history is still reported", async () => {
+  await update();
+  rmSync(`${path}/gradebook/exports.json`);
+  const { gradebook } = await update({
+    overrides: [{ for: "cy", chapter: "01", points: 5, reason: "Oral." }],
+  });
+  expect(gradebook.changes.map(formatChange)).toEqual([
+    "cy, assignment 01+05: none → 65 (01: 20 → 5, override: Oral.)",
   ]);
 });
 

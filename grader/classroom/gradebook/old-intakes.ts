@@ -31,9 +31,14 @@ export function readOldIntakes(store: string): NewIntake[] {
   const collected = folders.filter((column) => existsSync(join(store, column, "history.json")));
   const submissions = folders.flatMap((chapter) => readSubmissions(store, chapter));
   const receipts = collected.flatMap((column) => readReceipts(store, column));
-  const firstRejections = receipts.filter(
-    (receipt) => receipt.rejections.length > 0 && !followsReadableUpload(receipt, receipts, submissions),
-  );
+  const groups = groupByTable(store, collected);
+  // Some reasons have the same words every week, so they identify an upload only within one download.
+  const firstRejections = groups.flatMap((columns) => {
+    const together = receipts.filter(({ column }) => columns.includes(column));
+    return together.filter(
+      (receipt) => receipt.rejections.length > 0 && !followsReadableUpload(receipt, together, submissions),
+    );
+  });
   const times = [...new Set(submissions.map(({ receivedAt }) => receivedAt))].sort();
   const arrivals = times.map((time): NewIntake => {
     const arrived = submissions.filter(({ receivedAt }) => receivedAt === time);
@@ -49,7 +54,7 @@ export function readOldIntakes(store: string): NewIntake[] {
       platformFacts: {},
     };
   });
-  const states = groupByTable(store, collected).map((columns): NewIntake => {
+  const states = groups.map((columns): NewIntake => {
     const facts = columns.flatMap((column) => {
       const stated = readJson<PlatformFacts>(join(store, column, "platform.json"));
       return stated ? [[column, stated] as const] : [];

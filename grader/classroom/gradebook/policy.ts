@@ -236,19 +236,20 @@ export interface LatePenalty {
   readonly penaltyPercent: number;
 }
 
-/** Pays for as many days as possible from the budget. Work that earns nothing either way spends none of it. */
-export function getLatePenalty(
-  { late }: GradingPolicy,
-  daysLate: number,
-  graceDaysLeft: number,
-): LatePenalty {
-  const graceDays = Math.min(daysLate, graceDaysLeft);
+/**
+ * Pays for as many days as possible with the free days on offer. Work that earns nothing either way spends none of them. Without a
+ * `late` field, there is no penalty.
+ *
+ * @param daysLate The days since the student's own deadline, with any extension. `maxDays` limits all of them, even the free ones.
+ */
+export function getLatePenalty({ late }: GradingPolicy, daysLate: number, offeredDays: number): LatePenalty {
+  const spentDays = Math.min(daysLate, offeredDays);
   const penaltyPercent = Math.min(
-    (daysLate - graceDays) * (late?.percentPerDay ?? 0),
+    (daysLate - spentDays) * (late?.percentPerDay ?? 0),
     late?.maxPercent ?? 100,
   );
-  const isTooLate = penaltyPercent >= 100 || daysLate > (late?.maxDays ?? daysLate);
-  return isTooLate ? { graceDays: 0, penaltyPercent: 100 } : { graceDays, penaltyPercent };
+  const isTooLate = penaltyPercent >= 100 || daysLate > (late?.maxDays ?? Infinity);
+  return isTooLate ? { graceDays: 0, penaltyPercent: 100 } : { graceDays: spentDays, penaltyPercent };
 }
 
 /**

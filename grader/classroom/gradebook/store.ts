@@ -255,18 +255,18 @@ export class GradebookStore {
    * both with and without its time is listed only with it.
    */
   listSubmissions(chapter: string, submitter: string): StoredSubmission[] {
-    const all = this.listRecords(chapter, submitter);
+    const all = this.listIncludingRedated(chapter, submitter);
     return all.filter((stored) => !all.some((other) => givesTimeOf(other, stored)));
   }
 
   /** Returns the submissions that are listed in place of an identical upload without a time. */
   listRedated(chapter: string, submitter: string): StoredSubmission[] {
-    const all = this.listRecords(chapter, submitter);
+    const all = this.listIncludingRedated(chapter, submitter);
     return all.filter((stored) => all.some((other) => givesTimeOf(stored, other)));
   }
 
   /** Returns every submission that an intake refers to, including those that `listSubmissions` replaces with a dated one. */
-  listRecords(column: string, submitter: string): StoredSubmission[] {
+  listIncludingRedated(column: string, submitter: string): StoredSubmission[] {
     const chapter = getChapterSlug(column);
     const folder = this.#getSubmitterPath(chapter, submitter);
     const { receivedTimes } = this.#readLog();
@@ -291,17 +291,14 @@ export class GradebookStore {
     this.#ensureLog();
     const { chapter, submitter, files, submittedAt, origin } = candidate;
     const folder = this.#getSubmitterPath(chapter, submitter);
-    // Release 2.0 didn't hash uploads, and passing one of its exports again mustn't duplicate the work.
     const { uploadHash: _, ...unhashed } = origin;
-    const oldId = getSubmissionId({ ...candidate, origin: unhashed });
-    const old = readJson<SubmissionSighting>(join(folder, oldId, "submission.json"));
-    const isOld = old !== undefined && [undefined, origin.uploadHash].includes(old.origin.uploadHash);
-    const id = isOld ? oldId : getSubmissionId(candidate);
+    const oldId = findUnhashedId(folder, candidate);
+    const id = oldId ?? getSubmissionId(candidate);
     const path = join(folder, id);
     const undated = this.listSubmissions(chapter, submitter).find((other) => givesTimeOf(candidate, other));
     const stored = readJson<SubmissionSighting>(join(path, "submission.json"));
     // Only a matching time shows that this is the very upload that 2.0 recorded, so undated work gets no hash.
-    const uploadHash = isOld && !submittedAt ? undefined : (origin.uploadHash ?? stored?.origin.uploadHash);
+    const uploadHash = oldId && !submittedAt ? undefined : (origin.uploadHash ?? stored?.origin.uploadHash);
     const details = { submittedAt, origin: { ...unhashed, ...(uploadHash && { uploadHash }) } };
     if (!stored) {
       for (const [name, text] of Object.entries(files)) writeFileAtomic(join(path, "files", name), text);
@@ -405,6 +402,14 @@ function getSubmissionId({ files, submittedAt, origin }: Candidate): string {
   if (origin.installment) identity.push(origin.installment);
   if (origin.uploadHash) identity.push(origin.uploadHash);
   return `${time ? `${time.slice(0, 16).replace(":", "")}Z` : "undated"}-${hashJson(identity).slice(0, 16)}`;
+}
+
+/** Returns the ID under which release 2.0, which didn't hash uploads, stored a candidate. Passing it again mustn't duplicate it. */
+function findUnhashedId(folder: string, candidate: Candidate): string | undefined {
+  const { uploadHash, ...origin } = candidate.origin;
+  const id = getSubmissionId({ ...candidate, origin });
+  const old = readJson<SubmissionSighting>(join(folder, id, "submission.json"));
+  return old && [undefined, uploadHash].includes(old.origin.uploadHash) ? id : undefined;
 }
 
 type SubmissionSighting = Pick<Candidate, "submittedAt" | "origin">;

@@ -71,7 +71,7 @@ function copyIntakes(shard: GradebookStore, store: GradebookStore): void {
     if (isKnown) continue;
     for (const { submitter, receipts } of intake.uploads)
       for (const [column, { submissionIds }] of Object.entries(receipts))
-        for (const original of shard.listRecords(column, submitter))
+        for (const original of shard.listIncludingRedated(column, submitter))
           if (submissionIds.includes(original.id))
             store.addSubmission({ ...original, files: shard.readFiles(original) });
     store.addIntake(intake);

@@ -51,4 +51,15 @@ describeConfined("a download for another deadline", () => {
     expect(readExport()).toBe(exported);
     expect(await run("undo 2")).toContain("already been taken back");
   });
+
+  test("isn't suspected just because the times are missing", async () => {
+    const course = new TestClass(
+      { chapters: { 90: { due: firstDue }, 92: { due: secondDue } } },
+      "login,name\nada,Ada",
+    );
+    onTestFinished(() => course.close());
+    for (const chapter of ["90", "92"]) course.upload("week2", "ada", chapter, add);
+    const { output } = await course.run("class grade week2 --chapters=92 --class=class");
+    expect(output).toContain("Nothing was taken");
+  });
 });

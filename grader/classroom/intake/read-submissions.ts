@@ -66,9 +66,8 @@ export async function readSubmissions(options: IntakeOptions): Promise<Intake> {
       const outcome = judgeSubmission(entries, result, options, times);
       outcomes.push({ ...outcome, source });
       const { name } = (entries[0] as ClaimedEntry).submitter;
-      const others = result instanceof SubmissionError ? undefined : result.otherChapters;
-      if (others && others.length + outcome.candidates.length > 0)
-        otherChapters.set(name, [...(otherChapters.get(name) ?? []), ...others]);
+      const others = listOtherChapters(result, outcome);
+      if (others) otherChapters.set(name, [...(otherChapters.get(name) ?? []), ...others]);
     }
   }
   const candidates = outcomes.flatMap((outcome) => outcome.candidates);
@@ -87,6 +86,18 @@ export async function readSubmissions(options: IntakeOptions): Promise<Intake> {
     details: [...new Set(row.details)].slice(0, 40).map(toPrintable),
   }));
   return { candidates, rejections, rows: printableRows, otherChapters };
+}
+
+/** Returns the chapters that an upload wasn't read for, or undefined if it can't show which deadline it was made for. */
+function listOtherChapters(
+  result: ReaderResult | SubmissionError,
+  { candidates }: SubmissionOutcome,
+): readonly string[] | undefined {
+  if (result instanceof SubmissionError) return undefined;
+  if (candidates.length > 0) return result.otherChapters;
+  // Work that was rejected, as for lack of a time, would seem absent, and any other chapter would then decide.
+  const hasRejectedWork = result.works.some(({ files, problem }) => problem || Object.keys(files).length > 0);
+  return hasRejectedWork || result.otherChapters?.length === 0 ? undefined : result.otherChapters;
 }
 
 /** The outcome of one submission, with the export that it was in. */

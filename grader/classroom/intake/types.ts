@@ -90,6 +90,9 @@ export interface Intake {
   readonly candidates: readonly Candidate[];
   readonly rejections: readonly IntakeRejection[];
   readonly rows: readonly IntakeRow[];
-  /** For each submitter with a readable upload, the slugs of the chapters that it has work on, but wasn't read for. */
+  /**
+   * For each submitter with a readable upload, the slugs of the chapters that it has work on, but wasn't read for. An upload is
+   * left out if it had work on the chapters that were read, and all of that was rejected.
+   */
   readonly otherChapters?: ReadonlyMap<string, readonly string[]>;
 }

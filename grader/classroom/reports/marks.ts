@@ -215,7 +215,7 @@ function explainOverrides({
 
 /** Shows a student the arithmetic of an assignment's mark. There is none if it is simply one chapter's mark. */
 export function explainAssignmentMark(mark: AssignmentMark): string[] {
-  const { breakdown, earned, possible, computedPoints, maxPoints } = mark;
+  const { breakdown, earned, possible, pointsBeforeOverrides, maxPoints } = mark;
   const byHand = explainOverrides(mark);
   if (breakdown.length === 1 && breakdown[0]?.weight === undefined && byHand.length === 0) return [];
   const sentences = breakdown.map((item) => {
@@ -228,8 +228,8 @@ export function explainAssignmentMark(mark: AssignmentMark): string[] {
         : `, which counts as ${weighPoints(item)} of its weight of ${item.weight}`;
     return `${subject} earns ${item.points} of ${item.maxPoints} points${weighted}.`;
   });
-  if (computedPoints !== undefined && breakdown.length > 1) {
-    const scaled = possible === maxPoints ? "" : `, which scales to ${computedPoints} of ${maxPoints}`;
+  if (pointsBeforeOverrides !== undefined && breakdown.length > 1) {
+    const scaled = possible === maxPoints ? "" : `, which scales to ${pointsBeforeOverrides} of ${maxPoints}`;
     sentences.push(`In all, that is ${earned} of ${possible}${scaled}.`);
   }
   return [...sentences, ...byHand];

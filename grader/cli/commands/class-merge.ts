@@ -1,4 +1,4 @@
-import { assertTeamsUnchanged } from "#classroom/gradebook/build-gradebook.ts";
+import { assertPointsPossible, assertTeamsUnchanged } from "#classroom/gradebook/build-gradebook.ts";
 import { classFlag, lockClassFolder, readClassFolder } from "#classroom/gradebook/class-folder.ts";
 import { listChapterColumns } from "#classroom/gradebook/columns.ts";
 import { assertSameTerm, recordTerm } from "#classroom/gradebook/term.ts";
@@ -15,6 +15,7 @@ export async function command(args: string[]): Promise<number> {
   if (shards.length === 0)
     throw new UsageError("Specify the shards' class folders: npm run class merge DIR1 DIR2 -- --class=DIR");
   const folder = readClassFolder(values.class, chaptersRoot);
+  await assertPointsPossible(folder);
   assertSameTerm(folder);
   await lockClassFolder(folder.path);
   recordTerm(folder);

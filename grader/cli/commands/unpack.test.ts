@@ -116,7 +116,7 @@ async function diverge(laterMs: number): Promise<void> {
 
 test("without a terminal, code that passes is kept with its tick, and the rest is unpacked", async () => {
   await diverge(-60_000);
-  expect(await transfer()).toContain(`Kept ${add}. Your code passes 90.1`);
+  expect(await transfer()).toContain(`Kept ${add}. You have passed 90.1`);
   expect([read(add), read(notes)]).toEqual([passing, "Only there."]);
   expect(listCheckedScores(target).map(getPartState)).toEqual(["passed"]);
 });
@@ -130,10 +130,38 @@ test.each([
     await diverge(-60_000);
     const questions: string[] = [];
     await transfer(async (question) => questions.push(question) > 0 && answer);
-    expect(questions).toEqual([expect.stringMatching(/passes 90\.1.*Replace .*add\.ts/)]);
+    expect(questions).toEqual([expect.stringMatching(/passed 90\.1.*Replace .*add\.ts/)]);
     expect(read(add)).toBe(expected);
   },
 );
+
+test("a pass in the archive doesn't vouch for code that was broken afterward", async () => {
+  for (const root of [source, target]) {
+    writeFiles(root, { [add]: passing });
+    await recordPass(root);
+  }
+  writeFiles(source, { [add]: failing });
+  expect(await transfer()).toContain(`Kept ${add}.`);
+  expect(read(add)).toBe(passing);
+  expect(listCheckedScores(target).map(getPartState)).toEqual(["passed"]);
+});
+
+test("an older version that passes replaces code without a question", async () => {
+  writeFiles(source, { [add]: passing });
+  await recordPass(source);
+  writeFiles(target, { [add]: "export const add = (a: number, b: number) => b + a;" });
+  await recordPass(target);
+  await transfer();
+  expect(read(add)).toBe(passing);
+});
+
+test("code that has been edited since it passed is kept too", async () => {
+  await diverge(-60_000);
+  const edited = "export const add = (a: number, b: number) => b + a;";
+  writeFiles(target, { [add]: edited });
+  await transfer();
+  expect([read(add), read(notes)]).toEqual([edited, "Only there."]);
+});
 
 test("newer work replaces code that passes, even if it fails", async () => {
   await diverge(60_000);

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join, posix, resolve } from "node:path";
 import { createInterface } from "node:readline";
-import { detectCodeChange } from "#engine/compiler/part-code.ts";
+import { type ChapterCode, detectCodeChange, fingerprintPart } from "#engine/compiler/part-code.ts";
 import { replaceFiles } from "#engine/course/backups/backup-store.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { listLayerSlugs, toExercisePath } from "#engine/course/layers.ts";
@@ -10,8 +10,9 @@ import { listFiles } from "#engine/course/list-files.ts";
 import { chaptersRoot, folders } from "#engine/course/paths.ts";
 import { describeNameClash, unpackWork } from "#engine/course/work-archive.ts";
 import { listCheckedScores, readLearnerCode } from "#engine/progress/learner-progress.ts";
-import { type CheckedScore, getPartState } from "#engine/progress/part-state.ts";
+import type { CheckedScore } from "#engine/progress/part-state.ts";
 import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
+import type { ProgressRecord } from "#engine/progress/record.ts";
 import { parseArchivedProgress, planProgressImport } from "#engine/progress/transfer.ts";
 import { joinWords, pluralize } from "#lib/text";
 import { displayPath, isFolder } from "#support/files.ts";
@@ -71,7 +72,7 @@ export async function unpackArchive(
   );
   const kept: string[] = [];
   for (const { paths, parts } of findPassingCode(root, changes, progress ?? {})) {
-    const risk = `Your code passes ${joinWords(parts)}, but the archive's version hasn't passed, and isn't known to be newer.`;
+    const risk = `You have passed ${joinWords(parts)}, but the archive's version isn't known to pass, or to be newer.`;
     if (await confirm?.(`${risk} Replace ${joinWords(paths)} anyway?`)) continue;
     for (const path of paths) changes.delete(path);
     const advice = "To take it anyway, repeat this command in a terminal, which asks you.";
@@ -105,13 +106,13 @@ export async function unpackArchive(
   ];
 }
 
-/** Files that parts with a tick depend on. They work together, so they are kept or replaced together. */
+/** Files of parts that have passed. They work together, so they are kept or replaced together. */
 interface PassingCode {
   readonly paths: readonly string[];
   readonly parts: readonly string[];
 }
 
-/** Returns the changes that would cost a part its tick, unless the archive's own result for it passes or is newer. */
+/** Returns the changes to the code of parts that have passed, unless the archive's code passed as it is, or its result is newer. */
 function findPassingCode(
   root: string,
   changes: ReadonlyMap<string, string>,
@@ -119,13 +120,12 @@ function findPassingCode(
 ): PassingCode[] {
   const { results } = parseArchivedProgress(archived).progress;
   const atRisk = listCheckedScores(root).filter((own) => {
-    const theirs = results[own.part];
-    const isNewer = (theirs?.timeMs ?? 0) > (own.timeMs ?? 0);
-    return getPartState(own) === "passed" && theirs?.status !== "passed" && !isNewer;
+    const isNewer = (results[own.part]?.timeMs ?? 0) > (own.timeMs ?? 0);
+    return own.status === "passed" && (own.change === undefined || own.change === "changed") && !isNewer;
   });
   let groups: PassingCode[] = [];
   for (const { part, paths } of listChapters(root).flatMap((slug) =>
-    listAffectedParts(root, slug, changes, atRisk),
+    listAffectedParts(root, slug, changes, atRisk, results),
   )) {
     const related = groups.filter((group) => group.paths.some((path) => paths.includes(path)));
     const merged = {
@@ -137,12 +137,13 @@ function findPassingCode(
   return groups;
 }
 
-/** Returns the parts of a chapter whose code would change, each with the files that change it. A file may also hold other parts. */
+/** Returns the parts of a chapter whose code would change to a version that isn't known to pass, each with the files that change it. */
 function listAffectedParts(
   root: string,
   slug: string,
   changes: ReadonlyMap<string, string>,
   scores: readonly CheckedScore[],
+  archived: ProgressRecord["results"],
 ): { part: string; paths: string[] }[] {
   const own = scores.filter(({ part }) => slug.startsWith(getChapterNumber(part)));
   if (own.length === 0) return [];
@@ -150,8 +151,17 @@ function listAffectedParts(
   const trials = [...changes]
     .filter(([path]) => homes.some((home) => path.startsWith(home)))
     .map(([path, text]) => ({ path, code: readLearnerCode(root, slug, new Map([[path, text]])) }));
+  const current = readLearnerCode(root, slug);
+  const unpacked = readLearnerCode(root, slug, changes);
   return own.flatMap(({ part, code: graded }) => {
-    const paths = trials.filter(({ code }) => detectCodeChange(code, part, graded)).map(({ path }) => path);
+    // The archive's code may have been edited after it passed.
+    const theirs = archived[part];
+    if (theirs?.status === "passed" && !detectCodeChange(unpacked, part, theirs.code)) return [];
+    // So may the learner's, and those edits are at risk too.
+    const mine = graded && fingerprintPart(current, part, graded.files, graded.unwritten);
+    const isReplaced = (code: ChapterCode) =>
+      mine && fingerprintPart(code, part, graded.files, graded.unwritten).fingerprint !== mine.fingerprint;
+    const paths = trials.filter(({ code }) => isReplaced(code)).map(({ path }) => path);
     return paths.length > 0 ? { part, paths } : [];
   });
 }

@@ -20,6 +20,7 @@ import {
 import type { Student } from "../roster.ts";
 import { describeSource, type ScoredSubmission, type ScoredWork } from "./earned-points.ts";
 import { applyOverrides, roundPoints, weighPoints } from "./points.ts";
+import { judgeRejections, listOpenReasons } from "./rejections.ts";
 
 /** The result of stage 3: one student's mark for an assignment, and the chapters' marks that it is made of. */
 export interface CountedAssignment {
@@ -41,27 +42,16 @@ export function countAssignment(
   works: readonly ScoredWork[],
   student: Student,
 ): CountedAssignment {
-  const chapters = works.map((work) => ({
-    work,
-    mark: countChapter(policy, work, student, isWithheld(work, works)),
-  }));
+  const hadPointsBefore = (time: string) =>
+    works
+      .flatMap(({ submissions }) => submissions)
+      .some(({ stored, marked }) => marked?.points && Date.parse(stored.receivedAt) < Date.parse(time));
+  const chapters = works.map((work) => {
+    const withholdsMark = judgeRejections(work.uploads, hadPointsBefore) === "withheld";
+    return { work, mark: countChapter(policy, work, student, withholdsMark) };
+  });
   const marks = chapters.map(({ mark }) => mark);
   return { mark: sumAssignment(policy, assignment, marks, student), chapters };
-}
-
-/**
- * Returns whether a rejection keeps a chapter from counting as missing. Work that we couldn't read isn't worth 0, so the mark
- * waits for a readable upload. But if the assignment had earned a mark before the rejected upload came, that mark stands.
- */
-function isWithheld({ uploads }: ScoredWork, assignment: readonly ScoredWork[]): boolean {
-  const { unreadableSince, wasMissing } = uploads;
-  if (unreadableSince === undefined) return false;
-  const hadEarnedPoints = assignment
-    .flatMap(({ submissions }) => submissions)
-    .some(
-      ({ stored, marked }) => marked?.points && Date.parse(stored.receivedAt) < Date.parse(unreadableSince),
-    );
-  return !(wasMissing && hadEarnedPoints);
 }
 
 function countChapter(
@@ -70,9 +60,14 @@ function countChapter(
   student: Student,
   withholdsMark: boolean,
 ): CountedChapter["mark"] {
-  const { chapter, submitter, excluded, uploads } = work;
+  const { chapter, submitter, excluded } = work;
+  const rejections = listOpenReasons(work.uploads);
+  // Another installment's work that is too late to earn anything is normally shown, to explain the 0.
+  const wouldHideRejection = ({ marked, isForOtherInstallment }: ScoredSubmission) =>
+    withholdsMark && isForOtherInstallment && marked?.points === 0;
   const [submission, ...otherSubmissions] = work.submissions
-    .flatMap((scored) => (scored.marked && isAimedAt(chapter, scored, withholdsMark) ? [scored.marked] : []))
+    .filter((scored) => hasWorkOnInstallment(chapter, scored) && !wouldHideRejection(scored))
+    .flatMap(({ marked }) => marked ?? [])
     .sort(compareSubmissions);
   const gradingProblems = work.submissions.flatMap(listGradingProblems);
   let status: MarkStatus = work.isOverdue ? "missing" : "pending";
@@ -96,10 +91,10 @@ function countChapter(
     override: overrides.override,
     adjustments: overrides.adjustments,
     isExcused,
-    problems: [...uploads.rejections, ...gradingProblems],
-    rejections: uploads.rejections,
+    problems: [...rejections, ...gradingProblems],
+    rejections,
     ignored: submission ? (submission.origin.ignored ?? []) : listIgnoredFiles(work),
-    uploadWithoutWork: uploads.nameWithoutWork,
+    uploadWithoutWork: work.uploadWithoutWork,
     hasIgnoredDraft: excluded.hasDraft,
     excessSubmissions: excluded.excessCount,
     hasBetterUndatedWork: work.undatedPoints > (submission?.points ?? 0),
@@ -110,14 +105,12 @@ function countChapter(
  * Returns whether a submission is work on this installment at all, which it always is for a whole chapter. One that has only
  * another installment's parts mustn't turn pending, missing or rejected work into a graded 0.
  */
-function isAimedAt(
+function hasWorkOnInstallment(
   { slug }: GradebookChapter,
   { marked, isForOtherInstallment }: ScoredSubmission,
-  withholdsMark: boolean,
 ): boolean {
   if (!marked) return false;
-  // Work that is too late is normally shown, to explain the 0, but it mustn't hide a rejection.
-  if (isForOtherInstallment) return (withholdsMark ? marked.points : marked.rawPoints) > 0;
+  if (isForOtherInstallment) return marked.rawPoints > 0;
   // An upload was handed in for this installment, whereas a commit isn't made for any in particular.
   if (!isInstallment(slug) || marked.origin.platform !== "git") return true;
   return marked.rawPoints > 0 || marked.report.parts.some(({ status }) => status !== "not-started");
@@ -185,7 +178,8 @@ export function sumAssignment(
   const earned = roundPoints(sum(counted.map(weighPoints)));
   const possible = roundPoints(sum(counted.map(({ weight, maxPoints }) => weight ?? maxPoints)));
   // A platform has one maximum for the whole class, so the rest of the work stands in for an excused chapter.
-  const computedPoints = isComplete
+  // With weights of 30 and 20, a student who earns 24 on the first and is excused from the second gets 24 × 50 / 30 = 40.
+  const pointsBeforeOverrides = isComplete
     ? roundPoints((earned * assignment.maxPoints) / (possible || 1))
     : undefined;
 
@@ -197,13 +191,13 @@ export function sumAssignment(
       : noOverrides;
   return {
     assignment: assignment.name,
-    points: applyOverrides(computedPoints, overrides, assignment.maxPoints + assignment.extraCredit),
+    points: applyOverrides(pointsBeforeOverrides, overrides, assignment.maxPoints + assignment.extraCredit),
     maxPoints: assignment.maxPoints,
     isExcused,
     breakdown,
     earned,
     possible,
-    computedPoints,
+    pointsBeforeOverrides,
     override: overrides.override,
     adjustments: overrides.adjustments,
   };
@@ -220,5 +214,6 @@ export function isChangedByHand({
 
 /** Returns what an assignment contributes to the course total so far, where an excused chapter is left out instead of scaled up. */
 export function weighAssignment(mark: AssignmentMark): number {
+  // The override is out of the whole assignment's maximum, so this scales it down to the chapters that aren't excused.
   return isChangedByHand(mark) ? weighPoints({ ...mark, weight: mark.possible }) : mark.earned;
 }

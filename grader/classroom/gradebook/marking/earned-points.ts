@@ -22,12 +22,12 @@ export interface ScoredWork extends EligibleWork {
   readonly undatedPoints: number;
 }
 
-/** Scores each submission as if the student gave `graceDays` of their free late days to the chapter's deadline. */
+/** Scores each submission as if the student gave `offeredDays` of their free late days to the chapter's deadline. */
 export function scoreWork(
   store: MarkSource,
   policy: GradingPolicy,
   work: EligibleWork,
-  graceDays: number,
+  offeredDays: number,
 ): ScoredWork {
   const score = (eligible: EligibleSubmission, penalty: LatePenalty): ScoredSubmission => ({
     ...eligible,
@@ -43,7 +43,7 @@ export function scoreWork(
   return {
     ...work,
     submissions: work.submissions.map((eligible) =>
-      score(eligible, getLatePenalty(policy, eligible.daysLate, graceDays)),
+      score(eligible, getLatePenalty(policy, eligible.daysLate, offeredDays)),
     ),
     undatedPoints: Math.max(
       0,
@@ -63,6 +63,7 @@ function markSubmission(
   const { maxPoints, extraCredit = 0 } = chapter;
   const reports = result.parts.map(({ report }) => report);
   const isInThisInstallment = (part: string) => !chapter.otherParts?.includes(part);
+  // In a report, `stretch` marks the optional parts. For a class, those are the ones that it doesn't assign.
   const parts = reports
     .filter(({ part }) => isInThisInstallment(part))
     .map((part) => ({ ...part, stretch: !isAssigned(chapter, part) }));

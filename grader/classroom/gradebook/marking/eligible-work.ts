@@ -1,12 +1,13 @@
 /* Stage 1 of marking (see marks.ts): which of a submitter's submissions are eligible for a chapter, and how late each is. */
 
-import { type ClassClock, countDaysLate } from "../class-time.ts";
+import { countDaysLate } from "../class-time.ts";
 import { getColumnKey, isInstallment } from "../columns.ts";
-import type { GradebookChapter } from "../gradebook.ts";
-import { findReceipt } from "../intake-record.ts";
+import type { GradebookAssignment, GradebookChapter } from "../gradebook.ts";
+import { findReceipt, type StoredIntake } from "../intake-record.ts";
 import { type DeadlineExtension, findExtension, type GradingPolicy, getDeadline } from "../policy.ts";
 import { normalizeName, type Submitter } from "../roster.ts";
 import { type GradebookStore, hashFiles, type StoredResult, type StoredSubmission } from "../store.ts";
+import { traceRejections, type UploadOutcome } from "./rejections.ts";
 
 /** The part of the store that marks are computed from. */
 export type MarkSource = Pick<
@@ -36,7 +37,10 @@ export interface EligibleWork {
   readonly isOverdue: boolean;
   readonly submissions: readonly EligibleSubmission[];
   readonly excluded: ExcludedWork;
-  readonly uploads: UploadHistory;
+  /** What each intake of the chapter found. This is empty unless one of them rejected an upload. */
+  readonly uploads: readonly UploadOutcome[];
+  /** The name of a readable upload in the latest download, if the submitter has never handed in work on this chapter. */
+  readonly uploadWithoutWork: string | undefined;
 }
 
 /** The work that isn't eligible. It earns nothing, but feedback and warnings mention it. */
@@ -49,22 +53,11 @@ export interface ExcludedWork {
   readonly undated: readonly EligibleSubmission[];
 }
 
-/** What became of the submitter's uploads, as far as one chapter of their assignment is concerned. */
-export interface UploadHistory {
-  /** The reasons why the latest upload was rejected. A readable upload settles them, even if it has no work on this chapter. */
-  readonly rejections: readonly string[];
-  /** The time of the first upload, in ISO 8601, if every one was rejected. Nobody then knows what the submitter wrote. */
-  readonly unreadableSince: string | undefined;
-  /** Whether the chapter already counted as missing when the first upload was collected. */
-  readonly wasMissing: boolean;
-  /** The name of a readable upload in the latest download, if the submitter has never handed in work on this chapter. */
-  readonly nameWithoutWork: string | undefined;
-}
-
 /** Returns a submitter's eligible work on a chapter. It is the same for all members of a team. */
 export function selectEligibleWork(
   store: MarkSource,
   policy: GradingPolicy,
+  assignment: GradebookAssignment,
   chapter: GradebookChapter,
   submitter: Submitter,
   now: Date,
@@ -74,7 +67,8 @@ export function selectEligibleWork(
   const clock = { timeZone: policy.timeZone, due };
 
   const all = store.listSubmissions(chapter.slug, submitter.name);
-  const handedIn = all.filter(({ origin }) => !(origin.isDraft && policy.drafts === "ignore"));
+  const isHandedIn = ({ origin }: StoredSubmission) => !(origin.isDraft && policy.drafts === "ignore");
+  const handedIn = all.filter(isHandedIn);
   const withinAttempts = limitAttempts(store, handedIn, key, policy.maxAttempts);
   const candidates = dropRepeatedCommits(withinAttempts, key).map(
     (stored): EligibleSubmission => ({
@@ -85,16 +79,27 @@ export function selectEligibleWork(
     }),
   );
 
-  // Work without a time was taken as punctual for the installment that collected it. An extension can make either the later one.
-  const getDueMs = (installment: string) => Date.parse(getDeadline(policy, submitter, installment) ?? "");
-  const isLatenessKnown = ({ stored, isForOtherInstallment }: EligibleSubmission) =>
-    stored.submittedAt !== undefined ||
-    !isForOtherInstallment ||
-    getDueMs(getCollectedKey(stored, key)) <= getDueMs(key) ||
-    countDaysLate(stored.receivedAt, clock) === 0;
+  const isLatenessKnown = ({ stored, isForOtherInstallment }: EligibleSubmission) => {
+    // Work without a time was taken as punctual for the installment that collected it.
+    if (stored.submittedAt !== undefined || !isForOtherInstallment) return true;
+    const wasCollectedInTime = countDaysLate(stored.receivedAt, clock) === 0;
+    // An extension can make either installment the later one.
+    const metDue = getDeadline(policy, submitter, getCollectedKey(stored, key));
+    const metEarlierDeadline =
+      metDue !== undefined && due !== undefined && Date.parse(metDue) <= Date.parse(due);
+    return wasCollectedInTime || metEarlierDeadline;
+  };
   const isExcess = (stored: StoredSubmission) =>
     getCollectedKey(stored, key) === key &&
     !withinAttempts.some((other) => other === stored || isSameCommit(stored, other));
+  const name = normalizeName(submitter.name);
+  const hasWorkOnAssignment = (intake: StoredIntake) =>
+    assignment.chapters.some(({ slug }) => {
+      const ids = findReceipt(intake, slug, name)?.submissionIds ?? [];
+      return store
+        .listSubmissions(slug, name)
+        .some((stored) => ids.includes(stored.id) && isHandedIn(stored));
+    });
 
   return {
     chapter,
@@ -108,10 +113,8 @@ export function selectEligibleWork(
       excessCount: handedIn.filter(isExcess).length,
       undated: candidates.filter((candidate) => !isLatenessKnown(candidate)),
     },
-    uploads: {
-      ...readRejections(store, chapter, submitter, clock),
-      nameWithoutWork: all.length === 0 ? findReadableUpload(chapter, submitter) : undefined,
-    },
+    uploads: traceRejections(store.listIntakes(chapter.slug), chapter.slug, name, clock, hasWorkOnAssignment),
+    uploadWithoutWork: all.length === 0 ? findReadableUpload(chapter, submitter) : undefined,
   };
 }
 
@@ -169,24 +172,6 @@ function isSameCommit(a: StoredSubmission, b: StoredSubmission): boolean {
     a.origin.commit === b.origin.commit &&
     a.submittedAt === b.submittedAt
   );
-}
-
-function readRejections(
-  store: MarkSource,
-  { slug }: GradebookChapter,
-  submitter: Submitter,
-  clock: ClassClock,
-): Omit<UploadHistory, "nameWithoutWork"> {
-  const name = normalizeName(submitter.name);
-  const intakes = store.listIntakes(slug);
-  const withUpload = intakes.filter(({ uploads }) => uploads.some((upload) => upload.submitter === name));
-  const reasons = withUpload.map((intake) => findReceipt(intake, slug, name)?.rejections ?? []);
-  const [first] = withUpload;
-  return {
-    rejections: reasons.at(-1) ?? [],
-    unreadableSince: reasons.every(({ length }) => length > 0) ? first?.time : undefined,
-    wasMissing: first !== intakes[0] && countDaysLate(first?.time, clock) > 0,
-  };
 }
 
 function findReadableUpload({ intake }: GradebookChapter, { name }: Submitter): string | undefined {

@@ -14,6 +14,7 @@ export function allocateLateDays(deadlines: readonly (readonly number[])[], budg
     for (const [spent, plan] of best.entries())
       for (const [days, points] of pointsByDays.slice(0, budget - spent + 1).entries()) {
         const hundredths = plan.hundredths + Math.round(100 * points);
+        // Of two plans that tie, the loop meets last the one that spent more on earlier deadlines, so `>=` keeps that one.
         if (hundredths >= (next[spent + days]?.hundredths ?? 0))
           next[spent + days] = { hundredths, days: [...plan.days, days] };
       }

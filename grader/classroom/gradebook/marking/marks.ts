@@ -6,14 +6,15 @@
  * Marking has three stages, each with a file and a type for its result:
  *
  * 1. eligible-work.ts decides which submissions are eligible, and how many days late each is. An extension acts here, by
- *    moving the student's deadline. The result is `EligibleWork`.
+ *    moving the student's deadline. Work that is later than `maxDays` is still eligible, so that the feedback can show it,
+ *    but its penalty will be 100%. The result is `EligibleWork`.
  * 2. earned-points.ts decides what each of them earns. The late penalty acts here. The result is `ScoredWork`.
- * 3. counted-work.ts decides which one counts for each chapter, and adds the chapters up to the assignment's mark. Rejections,
- *    excusals and overrides act here. The result is `CountedAssignment`.
+ * 3. counted-work.ts decides which one counts for each chapter, and adds the chapters up to the assignment's mark. Rejections
+ *    (rejections.ts), excusals and overrides act here. The result is `CountedAssignment`.
  *
- * For example, late work loses 10% a day, and Ada has an extension of two days. She hands in work worth 12 points on time, and
- * work worth 20 three days after the class's deadline. Both are eligible, 0 and 1 day late. They earn 12 and 18, so the second
- * counts. Another chapter of the same assignment may still count from her first upload.
+ * For example, late work loses 10% of what it earned for each day, and Ada has an extension of two days. She hands in work worth
+ * 60 points on time, and work worth 90 three days after the class's deadline. Both are eligible, 0 and 1 day late. They earn 60
+ * and 81, so the second counts. Another chapter of the same assignment may still count from her first upload.
  *
  * Free late days (`graceDays` in class.json) are the one thing that ties assignments together. Stages 2 and 3 therefore run
  * once for each number of them that a deadline could use, and late-days.ts picks the combination with the highest total.
@@ -55,7 +56,7 @@ export function computeMarks(
       .filter(({ isCollected }) => isCollected)
       .flatMap((chapter) =>
         listSubmitters(roster, chapter.slug).map((submitter) =>
-          selectEligibleWork(store, policy, chapter, submitter, now),
+          selectEligibleWork(store, policy, assignment, chapter, submitter, now),
         ),
       );
     return { assignment, works };
@@ -80,8 +81,8 @@ function markStudent(
   ownWork: readonly AssignmentWork[],
 ): StudentMarks {
   const budget = policy.late?.graceDays ?? 0;
-  const markAssignment = ({ assignment, works }: AssignmentWork, graceDays: number) => {
-    const scored = works.map((work) => scoreWork(store, policy, work, graceDays));
+  const markAssignment = ({ assignment, works }: AssignmentWork, offeredDays: number) => {
+    const scored = works.map((work) => scoreWork(store, policy, work, offeredDays));
     return countAssignment(policy, assignment, scored, student);
   };
 
