@@ -11,6 +11,8 @@ import { type ClassFolder, classFiles } from "./class-folder.ts";
 import { getColumnKey } from "./columns.ts";
 import { type ExportedCell, type ExportedColumn, isMarked, listExportedColumns } from "./exported-columns.ts";
 import type { ChapterMark, ExportedMark, Gradebook, MarkChange, MarkRevision } from "./gradebook.ts";
+import { readOldFacts } from "./old-intakes.ts";
+import { findMoodleAssignment } from "./platform-facts.ts";
 import { formatAdjustment } from "./policy.ts";
 import { normalizeName } from "./roster.ts";
 import { GradebookStore } from "./store.ts";
@@ -183,12 +185,19 @@ function readOldExports({ path }: ClassFolder, columns: readonly ExportedColumn[
   const options = { bom: true, relaxQuotes: true, skipRecordsWithError: true };
   const cells = names.flatMap((name) => {
     const file = basename(name, ".csv");
-    const moodleMaximum = columns.find((column) => column.file === file)?.moodleMaximum;
     const [, maximums, ...records] = parse(readFileSync(join(folder, name)), options);
+    const maxPoints = Number(maximums?.[5]);
+    const chapters = columns.find((column) => column.file === file)?.assignment?.chapters ?? [];
+    const facts = readOldFacts(
+      join(path, classFiles.store),
+      chapters.map(({ slug }) => slug),
+    );
+    const maxGrade = findMoodleAssignment(facts, chapters)?.maxGrade;
+    const moodleMaximum = maxGrade === maxPoints ? undefined : maxGrade;
     return records.flatMap(([, , , login, , text]): RecordedCell[] => {
       const points = text === "EX" ? "excused" : Number(text || Number.NaN);
       if (!login || Number.isNaN(points)) return [];
-      return [{ file, login, mark: { points, maxPoints: Number(maximums?.[5]), moodleMaximum } }];
+      return [{ file, login, mark: { points, maxPoints, moodleMaximum } }];
     });
   });
   return { cells, changes: [] };

@@ -4,10 +4,11 @@ import { rmSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
 import { createTestFolder } from "#support/test-folder.ts";
 import { writeFiles } from "../intake/test-exports.ts";
+import type { MoodleParticipant } from "../intake/times.ts";
 import { sampleInputs, samplePart } from "../reports/sample-gradebook.ts";
 import { formatChange } from "./format-marks.ts";
 import { GradebookStore } from "./store.ts";
-import { afterDue, due, first, openTestClass, second } from "./test-class.ts";
+import { addTestIntake, afterDue, due, first, openTestClass, second } from "./test-class.ts";
 
 const path = createTestFolder();
 const { submit, update } = openTestClass(path);
@@ -91,6 +92,24 @@ test("the first changes are measured against the files that were last exported",
     "cy, assignment 01+05: 75 → 80",
   ]);
 });
+
+test.each([
+  [100, 0],
+  [50, 1],
+])(
+  "a first worksheet that turns Moodle's maximum from 100 to %i changes %i exported marks",
+  async (maxGrade, count) => {
+    const state = (max: number) => ({
+      moodle: [{ login: "cy", email: "", group: "", maxGrade: max } as MoodleParticipant],
+      canvas: [],
+      chapterCount: 2,
+    });
+    write(`${first}/platform.json`, state(100));
+    writeFiles(path, { "reports/canvas/01+05.csv": "Student,,,,,\r\nPoints Possible,,,,,80\r\nCy,,,cy,,80" });
+    addTestIntake(path, [first], { platformFacts: { [first]: state(maxGrade) } });
+    expect((await update()).changes.filter(({ login }) => login === "cy")).toHaveLength(count);
+  },
+);
 
 test("without the exported files, a mark that differs from its chapter's history is still reported", async () => {
   await update();

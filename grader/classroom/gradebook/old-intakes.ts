@@ -55,20 +55,26 @@ export function readOldIntakes(store: string): NewIntake[] {
     };
   });
   const states = groups.map((columns): NewIntake => {
-    const facts = columns.flatMap((column) => {
-      const stated = readJson<PlatformFacts>(join(store, column, "platform.json"));
-      return stated ? [[column, stated] as const] : [];
-    });
     return {
       time: times.at(-1) ?? new Date(0).toISOString(),
       source: "rejections and the platform's data, stored by an earlier release",
       columns,
       uploads: toUploads(receipts.filter(({ column }) => columns.includes(column))),
       rows: readTable(store, columns[0] as string),
-      platformFacts: Object.fromEntries(facts),
+      platformFacts: Object.fromEntries(readOldFacts(store, columns)),
     };
   });
   return [...arrivals, ...states];
+}
+
+/** Returns what the platform had stated about some columns when the old release last ran. */
+export function readOldFacts(store: string, columns: readonly string[]): Map<string, PlatformFacts> {
+  return new Map(
+    columns.flatMap((column) => {
+      const stated = readJson<PlatformFacts>(join(store, column, "platform.json"));
+      return stated ? [[column, stated] as const] : [];
+    }),
+  );
 }
 
 const readTable = (store: string, column: string) =>
