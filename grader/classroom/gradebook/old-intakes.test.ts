@@ -4,10 +4,11 @@ import { rmSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
 import { createTestFolder } from "#support/test-folder.ts";
 import { writeFiles } from "../intake/test-exports.ts";
+import type { MoodleParticipant } from "../intake/times.ts";
 import { sampleInputs, samplePart } from "../reports/sample-gradebook.ts";
 import { formatChange } from "./format-marks.ts";
 import { GradebookStore } from "./store.ts";
-import { afterDue, due, first, openTestClass, second } from "./test-class.ts";
+import { addTestIntake, afterDue, due, first, openTestClass, second } from "./test-class.ts";
 
 const path = createTestFolder();
 const { submit, update } = openTestClass(path);
@@ -58,6 +59,16 @@ test("a rejection that was left behind by a corrected upload is settled", async 
   expect(await readMarks()).toEqual([18, undefined, 80]);
 });
 
+test("the same reason in another download doesn't make a rejected upload a later one", async () => {
+  writeOldSubmission(first, "ada", 0);
+  writeOldSubmission(second, "bob", 1);
+  for (const chapter of [first, second]) {
+    writeOldReceipt(chapter, "ada", ["It has no time."]);
+    write(`${chapter}/intake.json`, [{ outcome: "rejected", entry: chapter, submitter: "ada", details: [] }]);
+  }
+  expect((await readMarks())[0]).toBeUndefined();
+});
+
 test("the platform's extensions still apply, and an old intake can be taken back after a new one", async () => {
   writeOldSubmission(first, "ada", 2);
   const moodle = [{ login: "ada", email: "", group: "", extension: afterDue(1).toISOString() }];
@@ -79,6 +90,35 @@ test("the first changes are measured against the files that were last exported",
   expect((await update()).changes.map((change) => formatChange(change).split(" (")[0])).toEqual([
     "bob, assignment 01+05: none → 0",
     "cy, assignment 01+05: 75 → 80",
+  ]);
+});
+
+test.each([
+  [100, 0],
+  [50, 1],
+])(
+  "a first worksheet that turns Moodle's maximum from 100 to %i changes %i exported marks",
+  async (maxGrade, count) => {
+    const state = (max: number) => ({
+      moodle: [{ login: "cy", email: "", group: "", maxGrade: max } as MoodleParticipant],
+      canvas: [],
+      chapterCount: 2,
+    });
+    write(`${first}/platform.json`, state(100));
+    writeFiles(path, { "reports/canvas/01+05.csv": "Student,,,,,\r\nPoints Possible,,,,,80\r\nCy,,,cy,,80" });
+    addTestIntake(path, [first], { platformFacts: { [first]: state(maxGrade) } });
+    expect((await update()).changes.filter(({ login }) => login === "cy")).toHaveLength(count);
+  },
+);
+
+test("without the exported files, a mark that differs from its chapter's history is still reported", async () => {
+  await update();
+  rmSync(`${path}/gradebook/exports.json`);
+  const { gradebook } = await update({
+    overrides: [{ for: "cy", chapter: "01", points: 5, reason: "Oral." }],
+  });
+  expect(gradebook.changes.map(formatChange)).toEqual([
+    "cy, assignment 01+05: none → 65 (01: 20 → 5, override: Oral.)",
   ]);
 });
 
