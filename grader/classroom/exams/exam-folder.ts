@@ -23,7 +23,7 @@ interface ExamRecord {
 const recordFile = "exam.json";
 
 /** Raise this in a release that draws other questions from the same secret. The records of release 2.0 have none. */
-const drawVersion = 1;
+const drawVersion = 2;
 
 /**
  * Returns what some exams that were written to `examsFolder` earlier have asked.
