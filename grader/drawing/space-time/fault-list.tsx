@@ -51,9 +51,9 @@ function groupFaults(events: readonly DiagramEvent[]): FaultGroup[] {
   const faults = events.filter((event) => isFault(event) && describeFault(event) !== undefined);
   const countKind = (kind: string) => faults.filter((fault) => nameKind(fault) === kind).length;
   const kinds = [...new Set(faults.map(nameKind))].sort((a, b) => countKind(b) - countKind(a));
-  for (let count = 0; ; count++) {
-    const groups = mergeKinds(faults, kinds.slice(0, count));
-    if (count >= kinds.length || groups.reduce((sum, { label }) => sum + label.length + 3, 0) <= maxLength)
+  for (let merged = 0; ; merged++) {
+    const groups = mergeKinds(faults, kinds.slice(0, merged));
+    if (merged >= kinds.length || groups.reduce((sum, { label }) => sum + label.length + 3, 0) <= maxLength)
       return groups;
   }
 }
