@@ -143,7 +143,7 @@ describeInBrowser("the trace viewer in a browser", () => {
       .toMatch(/receives Request.*writes .*server\.ts:12.*sends Done/s);
     await expect.poll(() => page.locator(".node-field.changed").count()).toBeGreaterThan(0);
     await page.getByRole("searchbox").fill("");
-    const link = details.getByRole("button", { name: /^sent in/ });
+    const link = details.getByRole("button", { name: /^\(sent in event \d+\)$/ });
     const sender = Number(/\d+/.exec(await link.innerText())?.[0]);
     await link.click();
     await expectEvent(page, sender);
