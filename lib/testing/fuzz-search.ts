@@ -63,6 +63,7 @@ export class FuzzSearch {
     const { scale, isRushed, isTearing } = group;
     const isConcurrent = this.spec.workload !== undefined && group.runs % 2 === 1;
     let timing = { scale, isRushed, isTearing, isConcurrent, patienceSeconds: this.patienceSeconds };
+    const earlierTears = this.tears.count;
     let result = run(this.#buildObservedScenario(timing), undefined, { seed });
     if (this.isOnlySlow(result, timing)) {
       timing = this.addPatience(timing);
@@ -70,6 +71,7 @@ export class FuzzSearch {
       result = run(this.#buildObservedScenario(timing), undefined, { seed });
     }
     this.#record(result, group);
+    group.tearCount += this.tears.count - earlierTears;
     if (this.spec.workload && !result.failure) this.#checkRecovery(seed, timing);
     return { result, timing, group };
   }

@@ -97,7 +97,8 @@ export function summarize(
   const counts = [...new Set([...spec.faults, ...faultCounts.keys()])].map(
     (kind) => `${kind} ${formatNumber(faultCounts.get(kind) ?? 0)}`,
   );
-  const { scale, runs: longRuns } = schedule.longest;
+  const { scale } = schedule.longest;
+  const longRuns = schedule.groups.reduce((sum, group) => sum + (group.scale === scale ? group.runs : 0), 0);
   const gaps = listGaps(search);
   const warning = hang ?? partialService;
   const caveat = hang ? ", but the cluster got stuck" : ", but one type of request was no longer served";

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { run } from "#lib/nemesis";
 import {
+  agreement,
   app,
   ClusterFailure,
   type ClusterSpec,
@@ -232,6 +233,38 @@ describe("torn writes", () => {
     const failure = catchFailure(spec, { runs });
     expect(failure.message).toContain("server crashes");
     expect(catchFailure(spec, { replay: failure.details.replay ?? "" }).message).toBe(failure.message);
+  });
+
+  test("are tried often, even if they follow a long timeout", () => {
+    const ticketer = () => ({
+      onMessage() {},
+      onStart: (ctx: Context<string>) => ctx.setTimer("issue", 20_000),
+      onTimer(ctx: Context<string>) {
+        const ticket = (ctx.disk.get<number>("ticket") ?? 0) + 1;
+        ctx.disk.set("ticket", ticket);
+        ctx.disk.sync();
+        ctx.send(app, { type: "Ticket", ticket, atMs: ctx.now });
+        ctx.disk.set("issuedAtMs", ctx.now);
+        ctx.disk.sync();
+        this.onStart(ctx);
+      },
+    });
+    const issuedOnce = agreement<{ ticket: number; atMs: number }>(
+      "a ticket must be issued once",
+      (action) =>
+        action.kind === "notify"
+          ? {
+              key: action.message.ticket,
+              value: action.message.atMs,
+              text: `ticket ${action.message.ticket}`,
+            }
+          : undefined,
+    );
+    const { text } = fuzzCluster({ nodes: { ticketer }, invariants: [issuedOnce] } as ClusterSpec, {
+      runs: 200,
+    });
+    expect(text).toContain("crashes kept only some");
+    expect(text).not.toContain("Torn writes were");
   });
 
   const ordered = describeWrites(true, ["id", "total"]);

@@ -14,6 +14,8 @@ export interface TimingGroup {
   maxRunEvents: number;
   /** The number of operations that completed. */
   completed: number;
+  /** The number of crashes that tore writes. */
+  tearCount: number;
 }
 
 /** A node may count ticks or compare clock readings, which no timer reveals. So timeouts up to this length are always tried. */
@@ -26,6 +28,8 @@ const maxRunEvents = 400_000;
 const eventsPerRun = 500;
 /** However long its runs are, a stretched group gets this share of them. */
 const minShare = 0.02;
+/** The number of runs that show whether a tearing group tears enough. */
+const trialRuns = 10;
 
 /** Chooses the timing of each run of a search, from what the earlier runs have shown about the nodes. */
 export class TimingSchedule {
@@ -57,6 +61,8 @@ export class TimingSchedule {
     if (this.#shouldClimb()) this.groups.push(createGroup(this.longest.scale * scaleStep));
     if (this.#shouldStartTearing())
       this.groups.unshift({ ...createGroup(1), isRushed: true, isTearing: true });
+    if (this.#shouldStretchTearing())
+      this.groups.unshift({ ...createGroup(this.#first.scale * scaleStep), isTearing: true });
     const runs = this.groups.reduce((sum, group) => sum + group.runs, 0);
     const candidates = this.groups
       .map((group) => ({ group, weight: this.#weigh(group) }))
@@ -82,8 +88,21 @@ export class TimingSchedule {
     return this.#tears.isPossible && canTear(this.#spec) && !this.groups.some(({ isTearing }) => isTearing);
   }
 
+  /** Nodes that write only after a long timeout, as in an election, have almost nothing to tear in a short run. */
+  #shouldStretchTearing(): boolean {
+    const { isTearing, runs, tearCount, scale } = this.#first;
+    return isTearing && runs >= trialRuns && tearCount < runs && scale < this.longest.scale;
+  }
+
+  /** The newest tearing group, if there is one. */
+  get #first(): TimingGroup {
+    return this.groups[0] as TimingGroup;
+  }
+
   /** Most runs go to the unstretched faults, which find races, and to the scales that just outlast some timer. */
-  #weigh({ scale, isRushed }: TimingGroup): number {
+  #weigh(group: TimingGroup): number {
+    const { scale, isRushed, isTearing } = group;
+    if (isTearing) return group === this.#first ? 3 : 0.5;
     if (scale === 1) return isRushed ? 3 : 4;
     const fits = (ms: number) => ms > getReachMs(scale / scaleStep) && ms <= getReachMs(scale);
     return this.#timers.records.some(({ maxSetMs }) => fits(maxSetMs)) ? 4 : 1;
@@ -91,5 +110,6 @@ export class TimingSchedule {
 }
 
 function createGroup(scale: number): TimingGroup {
-  return { scale, isRushed: false, isTearing: false, runs: 0, eventCount: 0, maxRunEvents: 0, completed: 0 };
+  const counts = { runs: 0, eventCount: 0, maxRunEvents: 0, completed: 0, tearCount: 0 };
+  return { scale, isRushed: false, isTearing: false, ...counts };
 }

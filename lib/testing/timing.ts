@@ -17,7 +17,7 @@ export interface RunTiming {
   readonly scale: number;
   /** Whether operations crowd together, and nodes restart so quickly that they get the messages of their previous incarnation. */
   readonly isRushed: boolean;
-  /** Whether a rushed run aims its crashes between a handler's writes, and repeats many messages to bring out the damage. */
+  /** Whether the run aims crashes between a handler's writes. If it is rushed, it also repeats many messages to bring out the damage. */
   readonly isTearing: boolean;
   /** Whether each node in `clients` has several callers, instead of one. */
   readonly isConcurrent: boolean;
@@ -33,7 +33,9 @@ const unstretchedFaultsMs = 2000;
 /** The faults of a rushed run. The others would mostly keep operations from racing. */
 const rushedKinds: readonly FaultKind[] = ["delay", "reorder", "duplication", "crash"];
 const rushedRates = { crash: 0.06, delay: 0.2 };
-/** All crashes of a tearing run are aimed. */
+/** A node that is back this soon still gets the messages that race with the one at which it crashed. */
+const quickRestartMs = 2;
+/** All crashes of a rushed, tearing run are aimed. */
 const tearingRates = { crash: 0, disk: 1, duplication: 0.8 };
 
 /** Returns the longest timeout that a good share of the faults outlast at a scale, in ms. */
@@ -65,13 +67,17 @@ export function getFaultsMs({ hasFixedDuration, faultsMs }: ResolvedSpec, scale:
 /** Builds the scenario of a reader's own test. Its name changes with everything that gives a replay string its meaning. */
 export function buildOwnScenario(spec: ResolvedSpec, timing: RunTiming): Scenario<unknown> {
   const { scale, isRushed, isTearing, isConcurrent, patienceSeconds } = timing;
-  const tuning = { ...spec.tuning, boundsSlowNodes: spec.tuning.maxDelayMs !== undefined };
+  const tuning = {
+    ...(isRushed || isTearing ? { maxDownMs: quickRestartMs } : {}),
+    ...spec.tuning,
+    boundsSlowNodes: spec.tuning.maxDelayMs !== undefined,
+  };
   const timed = isRushed ? rush({ ...spec, tuning }, isTearing) : stretch({ ...spec, tuning }, scale);
   const pace = isRushed ? "rush" : timed.faultsMs > unstretchedFaultsMs ? "bursts" : undefined;
   const untorn = buildScenario(nameScenario(spec, timing), timed, {
     settleMs: Math.max(settleMs * scale, patienceSeconds * 1000),
-    // A tearing run has many faults for each operation, so it shrinks well only if it is short.
-    pace: isTearing ? undefined : pace,
+    // A rushed, tearing run has many faults for each operation, so it shrinks well only if it is short.
+    pace: isRushed && isTearing ? undefined : pace,
     isConcurrent,
   });
   const scenario = isTearing ? aimAtWrites(spec, untorn) : untorn;
@@ -124,6 +130,6 @@ function rush(spec: ResolvedSpec, isTearing: boolean): ResolvedSpec {
   return {
     ...spec,
     faults: spec.faults.filter((kind) => rushedKinds.includes(kind) || rates[kind] !== undefined),
-    tuning: { maxDownMs: 2, maxDelayMs: 60, completesHandlers: true, ...tuning, rates },
+    tuning: { maxDelayMs: 60, completesHandlers: true, ...tuning, rates },
   };
 }

@@ -39,7 +39,8 @@ function listTearPoints(
   for (const [i, { effect }] of effects.entries()) {
     if (effect === "write") written++;
     else if (effect === "sync") synced = written;
-    else continue;
+    // A crash after a send is the worst kind, because another node has heard of a write that is then lost.
+    else if (effect !== "send" || written === unsyncedCount) continue;
     if (synced < total && (canSurvive || synced > 0)) points.push(i + 1);
   }
   return points;
