@@ -28,6 +28,8 @@ export interface SentRequest {
 export class GatewayHarness extends RestartableHarness<GatewayMessage> {
   readonly stores: { readonly old: Store; readonly new: Store };
   #seq = 0;
+  /** A Get that a crash may interrupt. A gateway can forget it, or finish it at any time after the restart. */
+  #optionalSeq: number | undefined;
 
   constructor({ Gateway }: Exercise, rows: readonly Row[] = [], self: NodeId = "g1") {
     super(() => new Gateway(config), { self, peers: [config.old, config.new, config.operator] });
@@ -36,6 +38,12 @@ export class GatewayHarness extends RestartableHarness<GatewayMessage> {
 
   get(key: string): void {
     this.node.receive(app, { type: "Get", seq: this.#seq++, key });
+  }
+
+  /** Sends a Get whose Done `finishRequests` neither expects nor minds. */
+  getOptionally(key: string): void {
+    this.#optionalSeq = largeCount;
+    this.node.receive(app, { type: "Get", seq: this.#optionalSeq, key });
   }
 
   put(key: string, value: string | null): void {
@@ -76,7 +84,9 @@ export class GatewayHarness extends RestartableHarness<GatewayMessage> {
   /** Serves every request, and asserts that each Get and Put so far has had a Done. */
   finishRequests(situation: string): void {
     this.settle();
-    const count = this.node.sent.filter(({ to }) => to === app).length;
+    const isOptional = (message: GatewayMessage) =>
+      message.type === "Done" && message.seq === this.#optionalSeq;
+    const count = this.node.sent.filter(({ to, message }) => to === app && !isOptional(message)).length;
     assertEqual(
       count,
       this.#seq,
@@ -173,7 +183,7 @@ export function checkSlowDrain(work: Exercise, type: "Get" | "Put", modes: reado
 /** Sends a step while a Get is in flight, and lets the stores finish that Get in the same instant. */
 function drainAtOnce(harness: GatewayHarness, command: GatewayMessage): void {
   const { node, stores } = harness;
-  node.receive(app, { type: "Get", seq: largeCount, key: vary("unused") });
+  harness.getOptionally(vary("unused"));
   const requests = harness.takeRequests();
   node.receive(config.operator, command);
   for (const { store, request } of requests) node.receive(config[store], stores[store].handle(request));
@@ -204,8 +214,6 @@ export function checkCrashPoints(work: Exercise, modes: readonly GatewayMode[]):
     ({ run, crashesAgain }): CrashWorkload<GatewayMessage, GatewayHarness> => ({
       run,
       finish(harness, _node, crash) {
-        // The crash may have kept a Get from finishing, so only later ones are counted.
-        harness.node.sent = harness.node.sent.filter(({ to }) => to !== app);
         harness.completeStep(step, mode);
         if (crashesAgain) {
           harness.receiveAndSettle(config.operator, stale);
