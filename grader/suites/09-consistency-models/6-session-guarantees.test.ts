@@ -123,8 +123,8 @@ describe("Step 3: Request IDs that never repeat", () => {
             peers: config.replicas,
           }),
         listRequests: (round) =>
-          [1, 2].map((id) => {
-            const request = { id, key: vary(`k${round}${id}`), token: null };
+          [10 * round + 1, 10 * round + 2].map((id) => {
+            const request = { id, key: vary(`k${id}`), token: null };
             return [app, type === "Write" ? { type, ...request, value: vary("v") } : { type, ...request }];
           }),
         readId: (message) => ("opId" in message ? message.opId : undefined),

@@ -50,8 +50,8 @@ export function checkUniqueIds(work: Exercise): void {
     checkIdsAfterEarlyCrash<GatewayMessage>({
       start: () => new GatewayHarness(work),
       listRequests: (round) =>
-        [1, 2].map((seq) => {
-          const key = vary(`k${round}${seq}`);
+        [10 * round + 1, 10 * round + 2].map((seq) => {
+          const key = vary(`k${seq}`);
           return [app, type === "Put" ? { type, seq, key, value: vary("v") } : { type, seq, key }];
         }),
       readId: (message) => ("id" in message ? message.id : undefined),
