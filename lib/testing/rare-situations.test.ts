@@ -238,8 +238,8 @@ describe("torn writes", () => {
   test("are tried often, even if they follow a long timeout", () => {
     const ticketer = () => ({
       onMessage() {},
-      onStart: (ctx: Context<string>) => ctx.setTimer("issue", 20_000),
-      onTimer(ctx: Context<string>) {
+      onStart: (ctx: Context<unknown, string>) => ctx.setTimer("issue", 20_000),
+      onTimer(ctx: Context<unknown, string>) {
         const ticket = (ctx.disk.get<number>("ticket") ?? 0) + 1;
         ctx.disk.set("ticket", ticket);
         ctx.disk.sync();
