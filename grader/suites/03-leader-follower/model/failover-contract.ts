@@ -192,8 +192,8 @@ export class FailoverContract {
 
   #checkSend(to: NodeId, message: FailoverMessage): void {
     const { servers, coordinationService } = this.#config;
-    const { yielded, hasYielded } = this.#step;
-    if (hasYielded && this.#listRecent("StartFailover").length === 0) {
+    const { yielded, hasYielded, mayHaveStartedOver } = this.#step;
+    if (hasYielded && !mayHaveStartedOver && this.#listRecent("StartFailover").length === 0) {
       fail(
         anomalies.competingManagers.of(to),
         `m was in epoch ${this.#attempt.epoch}, and got StaleEpoch with epoch ${yielded?.epoch}. ` +
