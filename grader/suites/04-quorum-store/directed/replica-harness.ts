@@ -55,9 +55,9 @@ export class ReplicaHarness extends RestartableHarness<Message> {
 
   advance(ms: number): void {
     const untilMs = this.node.nowMs + ms;
-    // Stop at every timer, so that the node's messages to itself aren't delayed.
+    // Stop at every timer, so that the node's messages to itself aren't delayed. After a pause, some are overdue.
     while (this.node.nextTimerMs <= untilMs)
-      this.#route(this.node.advance(this.node.nextTimerMs - this.node.nowMs));
+      this.#route(this.node.advance(Math.max(0, this.node.nextTimerMs - this.node.nowMs)));
     this.node.nowMs = untilMs;
   }
 
