@@ -234,6 +234,8 @@ export class ControllerModel
     const earlier = this.#ended.find(({ migration }) => isPartOf(migration, to, message));
     if (earlier) earlier.migration.recent.add(message.type);
     else this.#checkSend(to, message);
+    // This could also be the answer to a new Move, for a shard that is already where it should be.
+    if (earlier && message.type === "Moved") this.#movedCount++;
     if (!this.node.mayBeHoldingMessages) this.#ended = [];
   }
 
