@@ -106,6 +106,10 @@ export class GatewayHarness extends RestartableHarness<GatewayMessage> {
     for (let count = 0; count < 2 && !this.hasAcked(step); count++) {
       this.receiveAndSettle(config.operator, toMessage(mode, step));
       this.settle();
+      if (this.#optionalSeq === undefined || this.hasAcked(step)) continue;
+      // The step may be waiting for a Get that was resumed after a crash, and whose Read leaves only when a timer fires.
+      this.node.advance(2 * config.retryMs);
+      this.settle();
     }
     assertThat(
       this.hasAcked(step),
