@@ -59,6 +59,8 @@ export class NodeHarness<Message, Timer = never> {
   effects: readonly Effect[] = [];
   /** The further effects that it requested, but that a crash kept from being applied. */
   skippedEffects = noEffects;
+  /** The number of timers that have fired since the harness was created. */
+  firedTimerCount = 0;
   readonly #options: NodeHarnessOptions;
   readonly #disk = new DurableDisk();
   readonly #timers = new Map<string, ScheduledTimer<Timer>>();
@@ -161,6 +163,7 @@ export class NodeHarness<Message, Timer = never> {
 
   /** Calls `onTimer` immediately, whether or not the timer is pending. A pending timer stays pending. */
   fire(timer: Timer): SentMessage<Message>[] {
+    this.firedTimerCount++;
     const sent = this.#run({ kind: "timer", node: this.self, timer });
     if (sent.length > 0 && ++this.#sendingTimerCount > maxSendingTimers) {
       throw new MisuseError(

@@ -95,7 +95,7 @@ const maxWakeUps = 200;
 
 /** What {@link waitLong} needs in order to run a node. A `NodeDriver` has all of it. */
 interface WaitingNode {
-  readonly harness: Pick<NodeHarness<unknown, unknown>, "nowMs" | "nextTimerMs">;
+  readonly harness: Pick<NodeHarness<unknown, unknown>, "nowMs" | "nextTimerMs" | "firedTimerCount">;
   advance(ms: number): unknown;
   /** Without this, a pause just moves the harness's time. */
   pause?(ms: number): void;
@@ -104,13 +104,28 @@ interface WaitingNode {
 /**
  * Lets {@link longWaitMs} pass, so that whatever the node would forget after a while is gone. A node with a periodic timer
  * would take too long to simulate, so it is paused for most of that time. Its timers then fire late.
+ *
+ * A node that makes up for every tick that it has missed would take just as long after the pause, so its wait is cut short.
  */
 export function waitLong(node: WaitingNode): void {
   const { harness } = node;
-  const untilMs = harness.nowMs + longWaitMs;
+  const startMs = harness.nowMs;
+  const untilMs = startMs + longWaitMs;
+  /** Returns the number of timers that fire when the pause ends. */
+  const pauseUntil = (endMs: number): number => {
+    const { firedTimerCount } = harness;
+    if (harness.nowMs < endMs) node.pause?.(endMs - harness.nowMs);
+    harness.nowMs = Math.max(harness.nowMs, endMs);
+    node.advance(0);
+    return harness.firedTimerCount - firedTimerCount;
+  };
   for (let count = 0; count < maxWakeUps && harness.nowMs < untilMs; count++)
     node.advance(Math.max(0, Math.min(harness.nextTimerMs, untilMs) - harness.nowMs));
-  if (harness.nowMs < untilMs) node.pause?.(untilMs - harness.nowMs);
-  harness.nowMs = Math.max(harness.nowMs, untilMs);
+  // Pauses that double in length reveal such a node while it has little to make up for: each makes it fire twice as many timers.
+  const [first = 0, second = 0] = [1, 2].map(() =>
+    pauseUntil(Math.min(untilMs, 2 * harness.nowMs - startMs)),
+  );
+  const isCatchingUp = first >= maxWakeUps / 4 && second > 1.5 * first;
+  if (!isCatchingUp) pauseUntil(untilMs);
   node.advance(maxBatchMs);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Context, Node, NodeId } from "#lib/sim";
+import { type Context, type Node, NodeHarness, type NodeId } from "#lib/sim";
 import { defineRules } from "../course/rules.ts";
 import { assertThat } from "./assert.ts";
 import { checkCrashSweep } from "./crash-sweep.ts";
@@ -106,4 +106,19 @@ test("a long wait doesn't fire every tick of a periodic timer, but fires the las
   waitLong(node);
   expect(sendTimes.length).toBeLessThan(1000);
   expect(sendTimes.at(-1)).toBe(longWaitMs);
+});
+
+test("a long wait ends early for a node that makes up for every tick that it has missed", () => {
+  let dueMs = 0;
+  const tick = (ctx: Ctx) => {
+    dueMs += 30;
+    ctx.setTimer("Heartbeat", Math.max(0, dueMs - ctx.now));
+  };
+  const harness = new NodeHarness<Message, Timer>(
+    { onStart: tick, onTimer: tick, onMessage() {} },
+    { self: "n1", peers: [] },
+  );
+  waitLong({ harness, advance: (ms) => harness.advance(ms) });
+  expect(harness.firedTimerCount).toBeLessThan(1000);
+  expect(harness.nowMs).toBeLessThan(longWaitMs);
 });
