@@ -94,15 +94,24 @@ export class TimingSchedule {
     return isTearing && runs >= trialRuns && tearCount < runs && scale < this.longest.scale;
   }
 
-  /** The newest tearing group, if there is one. */
+  /** The first group, which is the newest tearing group once there is one. */
   get #first(): TimingGroup {
     return this.groups[0] as TimingGroup;
+  }
+
+  /** Returns the newest tearing group during its trial, and then the one that tears most often, since longer runs may tear less. */
+  #findBestTearing(): TimingGroup {
+    if (this.#first.runs < trialRuns) return this.#first;
+    const getRate = ({ tearCount, runs }: TimingGroup) => tearCount / runs;
+    return this.groups.reduce((best, each) =>
+      each.isTearing && getRate(each) > getRate(best) ? each : best,
+    );
   }
 
   /** Most runs go to the unstretched faults, which find races, and to the scales that just outlast some timer. */
   #weigh(group: TimingGroup): number {
     const { scale, isRushed, isTearing } = group;
-    if (isTearing) return group === this.#first ? 3 : 0.5;
+    if (isTearing) return group === this.#findBestTearing() ? 3 : 0.5;
     if (scale === 1) return isRushed ? 3 : 4;
     const fits = (ms: number) => ms > getReachMs(scale / scaleStep) && ms <= getReachMs(scale);
     return this.#timers.records.some(({ maxSetMs }) => fits(maxSetMs)) ? 4 : 1;

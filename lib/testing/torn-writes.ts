@@ -39,7 +39,7 @@ function listTearPoints(
   for (const [i, { effect }] of effects.entries()) {
     if (effect === "write") written++;
     else if (effect === "sync") synced = written;
-    // A crash after a send is the worst kind, because another node has heard of a write that is then lost.
+    // Once this handler has written, a crash may also follow a send, so that another node has heard of work that is only partly durable.
     else if (effect !== "send" || written === unsyncedCount) continue;
     if (synced < total && (canSurvive || synced > 0)) points.push(i + 1);
   }
