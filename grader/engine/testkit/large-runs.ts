@@ -93,6 +93,9 @@ export const longWaitMs = 7 * 86_400_000;
 /** The number of times that a node wakes up during a long wait before it is paused for the rest. */
 const maxWakeUps = 200;
 
+/** A long wait ends once a pause makes more timers fire than this. The next would fire twice as many, and 10,000 count as a flood. */
+const maxOverdueTimers = 4_000;
+
 /** What {@link waitLong} needs in order to run a node. A `NodeDriver` has all of it. */
 interface WaitingNode {
   readonly harness: Pick<NodeHarness<unknown, unknown>, "nowMs" | "nextTimerMs" | "firedTimerCount">;
@@ -105,27 +108,23 @@ interface WaitingNode {
  * Lets {@link longWaitMs} pass, so that whatever the node would forget after a while is gone. A node with a periodic timer
  * would take too long to simulate, so it is paused for most of that time. Its timers then fire late.
  *
- * A node that makes up for every tick that it has missed would take just as long after the pause, so its wait is cut short.
+ * A node that makes up for every tick that it has missed would take just as long after the pause. Its wait ends after about
+ * 13,000 ticks, which is less than a week if it ticks more than once a minute.
  */
 export function waitLong(node: WaitingNode): void {
   const { harness } = node;
   const startMs = harness.nowMs;
   const untilMs = startMs + longWaitMs;
-  /** Returns the number of timers that fire when the pause ends. */
-  const pauseUntil = (endMs: number): number => {
-    const { firedTimerCount } = harness;
-    if (harness.nowMs < endMs) node.pause?.(endMs - harness.nowMs);
-    harness.nowMs = Math.max(harness.nowMs, endMs);
-    node.advance(0);
-    return harness.firedTimerCount - firedTimerCount;
-  };
   for (let count = 0; count < maxWakeUps && harness.nowMs < untilMs; count++)
     node.advance(Math.max(0, Math.min(harness.nextTimerMs, untilMs) - harness.nowMs));
-  // Pauses that double in length reveal such a node while it has little to make up for: each makes it fire twice as many timers.
-  const [first = 0, second = 0] = [1, 2].map(() =>
-    pauseUntil(Math.min(untilMs, 2 * harness.nowMs - startMs)),
-  );
-  const isCatchingUp = first >= maxWakeUps / 4 && second > 1.5 * first;
-  if (!isCatchingUp) pauseUntil(untilMs);
+  // Each pause doubles the time that has passed, so we notice a node that catches up before it has too much to make up for.
+  for (let overdueCount = 0; overdueCount <= maxOverdueTimers && harness.nowMs < untilMs; ) {
+    const { nowMs, firedTimerCount } = harness;
+    const pauseMs = Math.min(untilMs - nowMs, Math.max(1, nowMs - startMs));
+    node.pause?.(pauseMs);
+    harness.nowMs = Math.max(harness.nowMs, nowMs + pauseMs);
+    node.advance(0);
+    overdueCount = harness.firedTimerCount - firedTimerCount;
+  }
   node.advance(maxBatchMs);
 }

@@ -108,10 +108,11 @@ test("a long wait doesn't fire every tick of a periodic timer, but fires the las
   expect(sendTimes.at(-1)).toBe(longWaitMs);
 });
 
-test("a long wait ends early for a node that makes up for every tick that it has missed", () => {
+/** Lets a long wait pass for a node that makes up for every tick that it has missed. */
+function waitAtFixedRate(periodMs: number): NodeHarness<Message, Timer> {
   let dueMs = 0;
   const tick = (ctx: Ctx) => {
-    dueMs += 30;
+    dueMs += periodMs;
     ctx.setTimer("Heartbeat", Math.max(0, dueMs - ctx.now));
   };
   const harness = new NodeHarness<Message, Timer>(
@@ -119,6 +120,15 @@ test("a long wait ends early for a node that makes up for every tick that it has
     { self: "n1", peers: [] },
   );
   waitLong({ harness, advance: (ms) => harness.advance(ms) });
-  expect(harness.firedTimerCount).toBeLessThan(1000);
+  return harness;
+}
+
+test("a long wait ends early for a node that has too many missed ticks to make up for", () => {
+  const harness = waitAtFixedRate(30);
+  expect(harness.firedTimerCount).toBeLessThan(13_000);
   expect(harness.nowMs).toBeLessThan(longWaitMs);
+});
+
+test("a long wait lasts the whole week for a node that makes up for a tick each minute", () => {
+  expect(waitAtFixedRate(60_000).nowMs).toBeGreaterThanOrEqual(longWaitMs);
 });

@@ -24,6 +24,19 @@ import { baseConfig, formatReply, formatRow, makeRow, rowsEqual, trickyKeys } fr
 const exercise: Exercise = work;
 const config = { ...baseConfig, fallbacks: ["n4"], sloppy: true };
 
+/** Keeps n3 down for a week, after which n4 must still be handing off its hint. */
+function checkOldHint(n4: ReplicaHarness, handoffMs: number): void {
+  waitLong({ harness: n4.node, advance: (ms) => n4.advance(ms) });
+  const before = n4.listSent("ReplicaWrite", "n3").length;
+  n4.advance(handoffMs + slackMs);
+  assertThat(
+    n4.listSent("ReplicaWrite", "n3").length > before,
+    anomalies.undeliveredHint.of("n4", "n3"),
+    "n4 got a hint for n3, which has been down for a week. " +
+      `Expected a ReplicaWrite every ${handoffMs} ms, but n4 has stopped`,
+  );
+}
+
 describe("Step 1: The fallback node", () => {
   test("a fallback node serves and hands off each of hundreds of hints, whatever its key", () => {
     const n4 = new ReplicaHarness(exercise.Replica, config, "n4");
@@ -57,7 +70,8 @@ describe("Step 1: The fallback node", () => {
 
   test("a fallback node never gives up on a hint", () => {
     const n4 = new ReplicaHarness(exercise.Replica, config, "n4");
-    n4.receive("n1", { type: "Hint", ...makeRow(vary("x"), 4, "n1", "v1"), intendedReplica: "n3" });
+    const hint = { type: "Hint", ...makeRow(vary("x"), 4, "n1", "v1"), intendedReplica: "n3" } as const;
+    n4.receive("n1", hint);
     const outageMs = 1200 * config.handoffMs;
     n4.advance(outageMs);
     const before = n4.listSent("ReplicaWrite", "n3").length;
@@ -68,15 +82,12 @@ describe("Step 1: The fallback node", () => {
       `n4 holds a hint for n3, which has been down for ${outageMs} ms. ` +
         `Expected a ReplicaWrite every ${config.handoffMs} ms, but n4 stopped after ${before}`,
     );
-    waitLong({ harness: n4.node, advance: (ms) => n4.advance(ms) });
-    const afterWait = n4.listSent("ReplicaWrite", "n3").length;
-    n4.advance(config.handoffMs + slackMs);
-    assertThat(
-      n4.listSent("ReplicaWrite", "n3").length > afterWait,
-      anomalies.undeliveredHint.of("n4", "n3"),
-      "n4 got a hint for n3, which has been down for a week. " +
-        `Expected a ReplicaWrite every ${config.handoffMs} ms, but n4 has stopped`,
-    );
+    checkOldHint(n4, config.handoffMs);
+    // A node that makes up for every missed handoff gets through the whole week only if its handoffs are rare.
+    const handoffMs = 60_000;
+    const patient = new ReplicaHarness(exercise.Replica, { ...config, handoffMs }, "n4");
+    patient.receive("n1", hint);
+    checkOldHint(patient, handoffMs);
   });
 
   test("an acknowledged hint survives a crash at any point, an older hint, and another replica's ack", () => {

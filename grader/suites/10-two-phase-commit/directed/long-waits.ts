@@ -9,6 +9,7 @@ import type {
   ServiceMessage,
 } from "#protocol/10-two-phase-commit";
 import { anomalies } from "../rules.ts";
+import { createLargeRun } from "./service.ts";
 
 /** Long enough that a node can make up for every retry that it missed in a pause, and short enough to count down in ticks. */
 const retryMs = 600_000;
@@ -123,5 +124,25 @@ export function checkOldEvents(work: Exercise): void {
     5,
     anomalies.repeatedInput.of(account),
     "p2 applied a credit of 5 to an empty account, and a duplicate of that event arrived a week later. The balance",
+  );
+}
+
+/** Completes a saga, and repeats its StartSaga a week later. */
+export function checkOldSaga(work: Exercise): void {
+  const { run, steps, readBalance } = createLargeRun(work, 1, retryMs);
+  const sagaId = vary("s1");
+  run.deliver(app, { type: "StartSaga", sagaId, steps });
+  run.runHealthy(2 * retryMs);
+  run.deliver("p3", { type: "SagaEvent", seq: 1, action: "complete", sagaId, steps });
+  run.settle();
+  const balance = readBalance();
+  waitLong(run);
+  run.deliver(app, { type: "StartSaga", sagaId, steps });
+  run.settle();
+  assertEqual(
+    readBalance(),
+    balance,
+    anomalies.repeatedInput,
+    "A saga completed, and a week later its StartSaga was repeated. The balance",
   );
 }

@@ -60,13 +60,13 @@ export function checkSimilarPeers(work: Exercise): void {
 export const retryMs = 100;
 
 /** Runs p2 with an account that holds `largeCount`, next to a p3 that acknowledges only every `ackEvery`th event. */
-export function createLargeRun(work: Exercise, ackEvery: number) {
+export function createLargeRun(work: Exercise, ackEvery: number, periodMs = retryMs) {
   const account = vary("cat");
   const received: string[] = [];
   const run = new LargeRun<ServiceMessage>({
     self: "p2",
     peers: ["p1", "p3"],
-    createNode: () => new work.Service({ accounts: { [account]: largeCount }, retryMs }),
+    createNode: () => new work.Service({ accounts: { [account]: largeCount }, retryMs: periodMs }),
     respond(peer, message) {
       if (peer !== "p3" || message.type !== "SagaEvent") return undefined;
       const isNext = message.seq === received.length + 1;

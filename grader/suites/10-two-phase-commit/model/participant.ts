@@ -32,8 +32,11 @@ const coordinators = ["c", "d"];
 const otherParticipants = ["p2", "p3", "p11", "p4", "p5"];
 /** IDs are opaque, so some are prefixes of others, contain a likely separator, or name the wrong coordinator. */
 const awkwardIds = ["c-1", "c-10", "c-11", "c-1/7", "d-1", "c-1:2", "c-2", "c-1 a"];
-/** Before 10.4, the inquiry timer must never fire, because its handler isn't written yet. Some runs last over a week. */
-const neverMs = 100_000_000_000;
+/**
+ * Before 10.4, the inquiry timer must never fire, because its handler isn't written yet. This is 16 weeks, since some runs
+ * last a week, and a node may set its timer to a fraction of `retryMs`.
+ */
+const neverMs = 10_000_000_000;
 
 /** Plays the coordinators and the other participants around p1. {@link ParticipantContract} judges what it sends. */
 export class ParticipantModel implements NodeModel<ParticipantMessage> {
