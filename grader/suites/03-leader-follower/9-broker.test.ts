@@ -14,7 +14,7 @@ import type { Exercise } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
 import { createLogCluster, type Observer, scheduleCrash } from "./scenarios/broker.ts";
 import { brokers, type Operation } from "./scenarios/broker-clients.ts";
-import { loadRecordCount, planLoad } from "./scenarios/broker-scenarios.ts";
+import { loadRecordCount, planLoad, weekMs } from "./scenarios/broker-scenarios.ts";
 import { watchTakeoverSyncs } from "./scenarios/broker-takeover.ts";
 import { tradeoff } from "./scenarios/broker-tradeoff.ts";
 import { watchUnsyncedSends } from "./scenarios/broker-unsynced.ts";
@@ -148,7 +148,7 @@ describe("Losing a broker", () => {
     for (const seed of selectCaseRuns(scenarios.logOutage, 12))
       runScenario(scenarios.logOutage, work, { seed });
     runScenario(scenarios.logLoadLoss, work);
-    runScenario(scenarios.logLateRetry, work);
+    runScenario(scenarios.logLateRetry, work, { longPauseEndMs: weekMs });
   });
 });
 

@@ -22,7 +22,7 @@ import {
   listPurchases,
   observeScenario,
 } from "./scenarios/inventory-costs.ts";
-import { defineScenario, idleTimes, recoveredMs } from "./scenarios/inventory-scenarios.ts";
+import { defineScenario, idleTimes, recoveredMs, weekMs } from "./scenarios/inventory-scenarios.ts";
 
 function throwIfFailed({ failure }: RunResult, replay?: string): void {
   if (failure) throw AssertionFailure.fromRun(failure, replay);
@@ -164,7 +164,7 @@ describe("Correctness", () => {
   test("neither a long sale nor a long partition makes a region forget or give up", () => {
     runSeeds(scenarios.longSale, 1);
     runSeeds(scenarios.longOutage, 2);
-    runSeeds(scenarios.lateRepeats, 1);
+    runScenario(scenarios.lateRepeats, work, { longPauseEndMs: weekMs });
   });
 
   test("a region can crash between any two effects", () => {

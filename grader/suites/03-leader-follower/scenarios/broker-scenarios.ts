@@ -17,7 +17,7 @@ import { logUnsynced } from "./broker-unsynced.ts";
 
 const faultsMs = 1_000;
 const healMs = 20_000;
-const weekMs = 7 * 86_400_000;
+export const weekMs = 7 * 86_400_000;
 
 function pick<Item>(random: Random, items: readonly Item[]): Item {
   return items[random.int(items.length)] as Item;

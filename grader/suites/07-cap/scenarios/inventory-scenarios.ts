@@ -203,7 +203,7 @@ function planLongOutage(random: Stream): InventoryPlan {
   };
 }
 
-const weekMs = 7 * 86_400_000;
+export const weekMs = 7 * 86_400_000;
 
 /** Repeats requests after a week. The regions are paused meanwhile, since their timers would take too long to simulate. */
 function planLateRepeats(random: Stream): InventoryPlan {
