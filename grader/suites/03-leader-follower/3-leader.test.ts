@@ -2,7 +2,7 @@ import { describe, test } from "vitest";
 import { checkNode, checkNodeRun, fuzz, runScenario } from "#engine/testkit/index.ts";
 import type { StreamMessage } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { checkLeaderCrashes } from "./directed/runs.ts";
+import { checkCatchUpCrashes, checkLeaderCrashes } from "./directed/runs.ts";
 import { LeaderModel, type LeaderModelOptions } from "./model/leader.ts";
 import { manyCrashes, noCrashes, noFaults } from "./model/shared.ts";
 import { scenarios } from "./scenarios/index.ts";
@@ -73,6 +73,7 @@ describe("Step 6: Sync before you ship", () => {
     for (const syncFollowers of [0, 1]) checkLeaderCrashes(work, false, syncFollowers);
     checkLeader({ faultWeights: manyCrashes, compacts: false }, 20);
     checkLeaderRun({ faultWeights: {}, compacts: false }, (model) => model.resumeAfterCrash());
+    checkCatchUpCrashes(work);
   });
 
   test("compaction loses no rows in a crash", () => {

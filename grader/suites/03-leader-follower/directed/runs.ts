@@ -20,6 +20,19 @@ export function checkLeaderCrashes(work: Exercise, compacts: boolean, syncFollow
   );
 }
 
+/** Has a follower catch up during a sync, with room in one message for both the durable entry and the unsynced one. */
+export function checkCatchUpCrashes(work: Exercise): void {
+  const options = { faultWeights: {}, compacts: false, entriesPerMessage: 2 };
+  checkCrashSweep<StreamMessage, LeaderModel>(
+    (random, node) => new LeaderModel(work, random, node, options),
+    {
+      run: (model) => model.writeTwice(),
+      query: (model) => model.requestWholeLog(),
+      audit: (model) => model.catchUp(),
+    },
+  );
+}
+
 export function checkFollowerCrashes(work: Exercise): void {
   checkCrashSweep<StreamMessage, FollowerModel>(
     (random, node) => new FollowerModel(work, random, node, { faultWeights: {}, hasSnapshots: true }),

@@ -51,6 +51,8 @@ export interface LeaderModelOptions {
   readonly stage?: "logging" | "requests" | "shipping";
   /** Overrides the random setting. It may be 0 or 1. */
   readonly syncFollowers?: number;
+  /** Overrides the random setting. */
+  readonly entriesPerMessage?: number;
 }
 
 interface ReceivedWrite extends Write {
@@ -112,7 +114,7 @@ export class LeaderModel
     this.#config = {
       syncFollowers: options.syncFollowers ?? random.between(isLarge ? 1 : 0, followers.length),
       retainedEntries: options.compacts ? random.between(1, isLarge ? 40 : 4) : 100_000,
-      entriesPerMessage: random.between(1, isLarge ? 40 : 5),
+      entriesPerMessage: options.entriesPerMessage ?? random.between(1, isLarge ? 40 : 5),
     };
   }
 
@@ -191,6 +193,14 @@ export class LeaderModel
     this.#write([first]);
     this.#write([first]);
     this.catchUp();
+  }
+
+  /** Writes twice, so that the log has a durable entry while the second one waits for its sync. */
+  writeTwice(): void {
+    for (let i = 0; i < 2; i++) {
+      this.#write();
+      this.node.settle();
+    }
   }
 
   /** Has a follower that has nothing ask for the log, which takes a snapshot if the log has been compacted. */
