@@ -132,8 +132,9 @@ export class ShardContract {
     let anomaly = wrong.includes("WrongGroup") ? anomalies.needlessWrongGroup : anomalies.missingReply;
     if (wrong.includes("Reply"))
       anomaly = owner === group.name ? anomalies.wrongShardState : anomalies.wrongOwner;
+    const values = owner === group.name && typeof before === "string" ? [before] : [];
     fail(
-      anomaly.of(operation.key, client, group.self),
+      anomaly.of(operation.key, client, group.self, ...values),
       `${situation}, and ${group.self} applied ${isDuplicate ? "a duplicate of " : ""}${describeCommand(command)}. ` +
         `Expected ${expected}, got ${group.describeSent(client)}`,
     );
