@@ -1,5 +1,5 @@
 import { app, type Invariant, type NodeId, type SimEvent, type Violation } from "#lib/sim";
-import { pluralize } from "#lib/text";
+import { joinWords, pluralize } from "#lib/text";
 import { formatValue } from "#lib/trace";
 import { anomalies } from "../rules.ts";
 
@@ -71,13 +71,14 @@ export class BroadcastSpec implements Invariant {
   checkValidity(): true | Violation {
     for (const [value, record] of this.records) {
       if (this.crashed.has(record.origin)) continue;
-      const missing = this.#describeMissing(record);
-      if (missing)
+      const missing = this.#listMissing(record);
+      const anomaly = this.crashed.size > 0 ? anomalies.lostAfterCrash : anomalies.lostBroadcast;
+      if (missing.length > 0)
         return {
-          anomaly: (this.crashed.size > 0 ? anomalies.lostAfterCrash : anomalies.lostBroadcast).of(value),
+          anomaly: anomaly.of(value, missing[0]!),
           text:
             `${record.origin} broadcast ${quote(value)} at ${record.sentMs} ms, ` +
-            `but ${missing} never delivered it. ${this.#describeCrashes()}`,
+            `but ${formatSurvivors(missing)} never delivered it. ${this.#describeCrashes()}`,
         };
     }
     return true;
@@ -88,25 +89,28 @@ export class BroadcastSpec implements Invariant {
     for (const [value, record] of this.records) {
       if (!this.crashed.has(record.origin)) continue;
       const witness = this.survivors.find((id) => record.deliveredMs.has(id));
-      const missing = witness && this.#describeMissing(record);
-      if (missing)
+      const missing = this.#listMissing(record);
+      if (witness && missing.length > 0)
         return {
           anomaly: anomalies.partialBroadcast
             .citing({ sender: witness, type: "Deliver", value })
-            .of(value, witness),
-          text: `${record.origin} broadcast ${quote(value)} and later crashed. ${witness} delivered it, but ${missing} never did.`,
+            .of(value, witness, missing[0]!),
+          text: `${record.origin} broadcast ${quote(value)} and later crashed. ${witness} delivered it, but ${formatSurvivors(missing)} never did.`,
         };
     }
     return true;
   }
 
-  #describeMissing({ deliveredMs }: BroadcastRecord): string | undefined {
-    if (deliveredMs.size === this.#nodes.length) return undefined;
-    const [first, ...others] = this.survivors.filter((id) => !deliveredMs.has(id));
-    return others.length === 0 ? first : `${first} and ${pluralize(others.length, "other survivor")}`;
+  #listMissing({ deliveredMs }: BroadcastRecord): NodeId[] {
+    return deliveredMs.size === this.#nodes.length ? [] : this.survivors.filter((id) => !deliveredMs.has(id));
   }
 
+  /** Summarizes the crashes, because the excerpt of a run has no room for a dozen of them. */
   #describeCrashes(): string {
-    return this.crashed.size === 0 ? "No node crashed." : `Crashed nodes: ${[...this.crashed].join(", ")}.`;
+    return `In this run, ${this.crashed.size === 0 ? "no node" : joinWords([...this.crashed])} crashed.`;
   }
+}
+
+function formatSurvivors([first, ...others]: readonly NodeId[]): string {
+  return others.length === 0 ? `${first}` : `${first} and ${pluralize(others.length, "other survivor")}`;
 }
