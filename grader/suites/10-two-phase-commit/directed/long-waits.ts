@@ -42,7 +42,8 @@ export function checkOldCommit(work: Exercise): void {
 
 function startParticipant(work: Exercise, cooperativeTermination: boolean) {
   const account = vary("ann");
-  const id = vary("t1");
+  // The ID looks like one of the coordinator's. A participant that relies on this fails a test with a better explanation.
+  const id = `c-${vary("1")}`;
   const p1 = new LargeRun<ParticipantMessage>({
     self: "p1",
     peers: ["c", "p2"],
