@@ -217,7 +217,8 @@ class Referee implements Invariant {
           : [],
       );
     return {
-      anomaly: anomaly.citing(...sent),
+      // The last event's messages are still in flight, and are shown only if they mention a subject.
+      anomaly: anomaly.citing(...sent).of(...topics),
       earlier: this.#actionsByEvent.flatMap((actions, index) => (actions.some(isRelated) ? index : [])),
     };
   }
