@@ -276,7 +276,7 @@ describeInBrowser("the figures in a browser", () => {
       await run(first, "SELECT DISTINCT body FROM notes, accounts", "kept");
       first.once("dialog", (dialog) => dialog.accept());
       await first.getByRole("button", { name: "Start over" }).click();
-      await first.getByText("CREATE TABLE", { exact: true }).waitFor();
+      await first.getByRole("log").getByText("CREATE TABLE", { exact: true }).waitFor();
       await run(first, "SELECT 6 * 7", "42");
       await first.reload();
       await run(first, "TABLE notes", "does not exist");
