@@ -95,7 +95,9 @@ export class BroadcastSpec implements Invariant {
           anomaly: anomalies.partialBroadcast
             .citing({ sender: witness, type: "Deliver", value })
             .of(value, witness, missing[0]!),
-          text: `${record.origin} broadcast ${quote(value)} and later crashed. ${witness} delivered it, but ${formatSurvivors(missing)} never did.`,
+          text:
+            `${record.origin} broadcast ${quote(value)} and later crashed. ` +
+            `${witness} delivered it, but ${formatSurvivors(missing)} never did.`,
         };
     }
     return true;
