@@ -276,7 +276,7 @@ function explainCost(account: Account, rule: string, request: RunEvent, node: st
     });
   for (const item of [own[0], own.at(-1), account.list(group, "BecameLeader").at(-1)]) account.show(item);
   const lastApply = account.list(group, "Apply").findLast((other) => other.node === node);
-  if (own.length === 0) account.show(lastApply, `${node} still hasn't compacted its log`);
+  if (own.length === 0) account.show(lastApply, `${node} has sent no Compact so far`);
   account.remarks.add(
     `Compact was sent by ${counts.join(", ")}.${newest.length > 0 ? ` ${node}'s last snapshot ends with: ${joinSome(newest, 4)}.` : ""}`,
   );
