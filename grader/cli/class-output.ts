@@ -83,7 +83,10 @@ export async function publishMarks(
     listAwaitedMarks(gradebook),
   );
   printSection("Warnings:", warnings);
-  printSection("Not graded. Grade a corrected submission, or set the mark with an override:", problems);
+  printSection(
+    "Not graded. Unless the reason says otherwise, grade a corrected submission, or set the mark with an override:",
+    problems,
+  );
   printSection(
     "The files for Canvas and Moodle have no row for a student without a mark:",
     explainOmittedRows(gradebook, 10),

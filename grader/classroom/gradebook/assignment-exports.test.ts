@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { parse } from "csv-parse/sync";
 import { beforeEach, expect, test } from "vitest";
 import { createTestFolder } from "#support/test-folder.ts";
-import type { MoodleParticipant } from "../intake/times.ts";
+import type { MoodleParticipant } from "../intake/types.ts";
 import { explainOmittedRows, toPlatformFiles } from "../reports/csv-exports.ts";
 import { writeReports } from "../reports/write-reports.ts";
 import { assertPointsPossible } from "./build-gradebook.ts";

@@ -28,6 +28,7 @@ import { describeBasis, type HistoryEntry, reviseEntry } from "./history.ts";
 import type { IntakeContents, IntakeReceipt, StoredIntake, StoredUpload } from "./intake-record.ts";
 import { computeMarks, type StudentMarks } from "./marking/marks.ts";
 import { roundPoints } from "./marking/points.ts";
+import { mergeIntakeTables } from "./merge-intake-tables.ts";
 import { assertCurrentPoints } from "./points-rule.ts";
 import {
   type GradingPolicy,
@@ -204,7 +205,7 @@ export async function describeAssignments(folder: ClassFolder, now: Date): Promi
 
 /** Returns a column of the gradebook, without its marks. */
 async function describeColumn(
-  { root, policy }: ClassFolder,
+  { root, policy, roster }: ClassFolder,
   store: GradebookStore,
   slug: string,
   now: Date,
@@ -233,7 +234,7 @@ async function describeColumn(
     earlierParts,
     extraCredit,
     requiredStretch,
-    intake: store.readIntakeTable(slug),
+    intake: mergeIntakeTables(store.listIntakes(slug), roster, slug),
     isCollected: store.hasColumn(slug),
     isClosed: getClosingTimeMs(policy, slug) < now.getTime(),
     isSolutionReleased: isSolutionReleased(policy, slug, now),

@@ -1,7 +1,7 @@
 /* Compares what a learning platform states with class.json and the roster, and says which of the two applies. */
 
 import { pluralize } from "#lib/text";
-import type { MoodleParticipant } from "../intake/times.ts";
+import type { MoodleParticipant } from "../intake/types.ts";
 import type { ClassFolder } from "./class-folder.ts";
 import { countDaysLate } from "./class-time.ts";
 import { getColumnKey } from "./columns.ts";

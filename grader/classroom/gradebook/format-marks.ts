@@ -156,6 +156,11 @@ export function formatGains(changes: readonly MarkChange[]): string[] {
     );
 }
 
+/** Returns the reasons why the latest upload was rejected, if an earlier one counts in its place. */
+export function listOverruledRejections({ rejections, problems }: ColumnMark): string[] {
+  return rejections.filter((reason) => !problems.includes(reason));
+}
+
 /**
  * Lists the uploads that couldn't be read and the submissions that couldn't be graded, by default in all columns. An override
  * or an excusal resolves them.

@@ -4,9 +4,10 @@
  */
 
 import type { ChapterReport, PartReport } from "#engine/report/json.ts";
-import type { CandidateOrigin, IntakeRow } from "../intake/types.ts";
+import type { CandidateOrigin } from "../intake/types.ts";
 import type { ClassFolder } from "./class-folder.ts";
 import type { ClassClock } from "./class-time.ts";
+import type { ColumnIntakeRow } from "./merge-intake-tables.ts";
 import type { DeadlineExtension, MarkOverrides } from "./policy.ts";
 import type { Student, Submitter } from "./roster.ts";
 import type { StoredExplanation } from "./store.ts";
@@ -52,8 +53,8 @@ export interface GradebookColumn extends ClassClock {
   /** Whether it is too late for anyone's submission to earn points. */
   readonly isClosed: boolean;
   readonly isSolutionReleased: boolean;
-  /** The intake table of the latest run that collected this column. */
-  readonly intake: readonly IntakeRow[];
+  /** What the intakes of this column found: each submitter's latest entries, and those without an owner. */
+  readonly intake: readonly ColumnIntakeRow[];
 }
 
 /** All that is due at one deadline. It arrives in one upload, and gets one mark (see assignments.ts). */
@@ -196,7 +197,7 @@ export interface ColumnMark extends ClassClock, MarkOverrides {
   readonly hasIgnoredDraft: boolean;
   /** The reason for each submission that couldn't be read or graded. A mark of any status can have some. */
   readonly problems: readonly string[];
-  /** Those of the reasons that intake gave, as opposed to the grader. */
+  /** The reasons why intake rejected the latest upload. They are among the problems too, unless an earlier upload counts. */
   readonly rejections: readonly string[];
   /**
    * Every mark that the student has had for this column, oldest first. It ends with the current mark, unless a

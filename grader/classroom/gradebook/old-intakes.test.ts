@@ -4,7 +4,7 @@ import { rmSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
 import { createTestFolder } from "#support/test-folder.ts";
 import { writeFiles } from "../intake/test-exports.ts";
-import type { MoodleParticipant } from "../intake/times.ts";
+import type { MoodleParticipant } from "../intake/types.ts";
 import { sampleInputs, samplePart } from "../reports/sample-gradebook.ts";
 import { formatChange } from "./format-marks.ts";
 import { GradebookStore } from "./store.ts";

@@ -4,7 +4,8 @@
  * where they disagree.
  */
 
-import type { CanvasSubmission, MoodleParticipant } from "../intake/times.ts";
+import type { CanvasSubmission } from "../intake/times.ts";
+import type { MoodleParticipant } from "../intake/types.ts";
 import { getColumnKey } from "./columns.ts";
 import type { ExtensionRule } from "./policy.ts";
 import { getTeam, isSameName, normalizeName, type Roster, type Student, validName } from "./roster.ts";

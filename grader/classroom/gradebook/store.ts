@@ -30,7 +30,7 @@ import type { PartReport } from "#engine/report/json.ts";
 import { displayPath, writeFileAtomic } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import type { FailureExplanation } from "../grading/explain-submission.ts";
-import type { Candidate, IntakeRow } from "../intake/types.ts";
+import type { Candidate } from "../intake/types.ts";
 import { getChapterSlug } from "./columns.ts";
 import {
   findReceipt,
@@ -217,11 +217,6 @@ export class GradebookStore {
   /** Returns true if an intake has collected a column, which makes it part of the gradebook. */
   hasColumn(column: string): boolean {
     return this.listIntakes(column).length > 0;
-  }
-
-  /** Returns the table of the latest intake that collected a column. */
-  readIntakeTable(column: string): readonly IntakeRow[] {
-    return this.listIntakes(column).at(-1)?.rows ?? [];
   }
 
   /** Returns the receipt of a submitter's latest upload that had work on a column, or was rejected for it. */

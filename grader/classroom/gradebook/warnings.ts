@@ -1,9 +1,11 @@
 /* Finds what an instructor should look at. Nothing here affects a mark. */
 
 import { joinWords, pluralize } from "#lib/text";
+import { formatTime } from "../reports/marks.ts";
 import { type ClassFolder, classFiles } from "./class-folder.ts";
 import { listColumnWarnings } from "./column-warnings.ts";
 import { getColumnKey } from "./columns.ts";
+import { listOverruledRejections } from "./format-marks.ts";
 import type { ColumnMark, Gradebook, GradebookRow } from "./gradebook.ts";
 import { isExcusedFrom } from "./policy.ts";
 import { listSubmitters, normalizeName } from "./roster.ts";
@@ -30,6 +32,7 @@ export function listWarnings(gradebook: Gradebook): string[] {
         `Stored work by ${name} counts for nobody. If they left, keep their line in ${classFiles.roster} ` +
         'with the status "dropped". If they were renamed, grade the export again.',
     ),
+    ...new Set(rows.flatMap((row) => checkOverruledRejections(gradebook, row))),
     ...new Set(rows.flatMap(({ marks }) => marks.flatMap((mark) => checkDeadlineAtIntake(store, mark)))),
     ...new Set(rows.flatMap(({ marks }) => marks.flatMap((mark) => listIncidents(store, mark)))),
     ...new Set(rows.flatMap((row) => [...listUncountedWork(folder, row)])),
@@ -39,6 +42,26 @@ export function listWarnings(gradebook: Gradebook): string[] {
     ...checkSharedDeadlines(gradebook),
     ...checkTimeZone(folder),
   ];
+}
+
+/** Returns a warning for each assignment on which an earlier upload counts, because the latest was rejected. */
+function checkOverruledRejections({ assignments }: Gradebook, { marks }: GradebookRow): string[] {
+  return assignments.flatMap(({ name, columns }) => {
+    const own = marks.filter(({ column }) => columns.some(({ slug }) => slug === column));
+    const reasons = new Set(own.flatMap(listOverruledRejections));
+    if (reasons.size === 0) return [];
+    const counted = new Set(
+      own.flatMap(({ submission }) =>
+        submission
+          ? `${submission.source}, which was collected on ${formatTime(submission.receivedAt, own[0] ?? {})}`
+          : [],
+      ),
+    );
+    return (
+      `${own[0]?.submitter.name}, assignment ${name}: the latest upload was rejected, so an earlier one counts` +
+      `${counted.size > 0 ? ` (${[...counted].join("; ")})` : ""}. ${[...reasons].join(" ")}`
+    );
+  });
 }
 
 /** Names the work that a student did, but that the policy leaves out of their total. */

@@ -5,7 +5,7 @@
 import { answersTo, isSameName, type Student, type Submitter } from "../gradebook/roster.ts";
 import type { ExportEntry, ExportListing, GradescopeRecord } from "./reader-protocol.ts";
 import { parseTime, type SubmissionTimes } from "./times.ts";
-import type { SubmissionPlatform } from "./types.ts";
+import type { IntakeRow, OwnerClues, SubmissionPlatform } from "./types.ts";
 import { archiveExtension } from "./unpack.ts";
 
 /** The owner of an entry, and what the platform says about it. */
@@ -29,6 +29,8 @@ export interface EntryIdentity {
 export interface UnmatchedEntry {
   readonly outcome: "ignored" | "rejected";
   readonly reason: string;
+  /** The names of the submitters whom it matches, if there are several. */
+  readonly possibleOwners?: readonly string[];
 }
 
 /** The information that identifying an entry depends on. */
@@ -65,6 +67,33 @@ export function identifyEntry(entry: ExportEntry, context: IdentityContext): Ide
   return identifyClassroom(entry, context) ?? moodle ?? canvas ?? identifyByName(entry, context);
 }
 
+/** Returns what {@link identifyAgain} needs to know about an entry. */
+export function collectClues(
+  { name, kind }: ExportEntry,
+  { exportName, listing, times }: IdentityContext,
+): OwnerClues {
+  const owner = toNameKey(name.split("_")[0] ?? "");
+  // One row is always kept, because entries are matched differently if there is no worksheet.
+  const moodle = times.moodle.filter(
+    ({ id, group }, i) => i === 0 || name.includes(`_${id}_`) || toNameKey(group) === owner,
+  );
+  return { kind, exportName, gradescope: listing.gradescope.filter(({ entry }) => entry === name), moodle };
+}
+
+/** Matches an entry of an earlier intake to the present roster. Without clues, it goes by the entry's name. */
+export function identifyAgain(
+  { entry: name, clues }: IntakeRow,
+  submitters: readonly Submitter[],
+): Identification {
+  const guessedKind = /\.(ts|html|txt)$/i.test(name) || archiveExtension.test(name) ? "file" : "folder";
+  const { kind = guessedKind, exportName = "", gradescope = [], moodle = [] } = clues ?? {};
+  const listing = { prefix: "", entries: [], gradescope };
+  return identifyEntry(
+    { name, kind },
+    { exportName, listing, submitters, times: { records: [], moodle, canvas: [] } },
+  );
+}
+
 function findByField({ submitters }: IdentityContext, field: keyof Student, value: string): Submitter[] {
   const matches = (student: Student) => value !== "" && isSameName(String(student[field] ?? ""), value);
   return submitters.filter(({ members }) => members.some(matches));
@@ -83,9 +112,8 @@ function requireOne(
   const [submitter, ...others] = new Set(matches);
   if (!submitter) return reject(ifUnknown);
   if (others.length === 0) return { ...identity, submitter };
-  return reject(
-    `It could belong to ${[submitter, ...others].map(({ name }) => name).join(" or ")}. ${ifAmbiguous}`,
-  );
+  const possibleOwners = [submitter, ...others].map(({ name }) => name);
+  return { ...reject(`It could belong to ${possibleOwners.join(" or ")}. ${ifAmbiguous}`), possibleOwners };
 }
 
 const renameAdvice = "Find out whose it is, and pass it in a folder that is named after their login.";

@@ -4,7 +4,7 @@ import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { addDays, getDeadlineEndMs } from "../gradebook/class-time.ts";
 import { listSubmitters, type Submitter } from "../gradebook/roster.ts";
-import { type IdentityContext, identifyEntry } from "./identify.ts";
+import { collectClues, type IdentityContext, identifyEntry } from "./identify.ts";
 import { type ClaimedEntry, judgeSubmission, type SubmissionOutcome } from "./judge-submission.ts";
 import { listExport, readConfined } from "./reader.ts";
 import type { ExportEntry, ExportListing, ReaderResult } from "./reader-protocol.ts";
@@ -189,6 +189,7 @@ function groupEntries(
         entry: entry.name,
         submitter: undefined,
         details: [identity.reason],
+        ...(identity.outcome === "rejected" && { clues: collectClues(entry, context) }),
       });
     else if (dropped.includes(identity.submitter))
       rows.push({
@@ -196,6 +197,7 @@ function groupEntries(
         entry: entry.name,
         submitter: identity.submitter.name,
         details: ["The student has dropped the class."],
+        clues: collectClues(entry, context),
       });
     else claimed.push({ ...entry, ...identity });
   }

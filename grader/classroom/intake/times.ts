@@ -6,7 +6,7 @@ import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { getChapterSlug, isInstallment } from "../gradebook/columns.ts";
 import { answersTo, isSameName, type Submitter } from "../gradebook/roster.ts";
-import type { IntakeOptions } from "./types.ts";
+import type { IntakeOptions, MoodleParticipant } from "./types.ts";
 
 /** A row of our own format. With a commit it records a push, and without a chapter it applies to all of them. */
 export interface TimeRecord {
@@ -16,26 +16,6 @@ export interface TimeRecord {
   readonly chapter: string | undefined;
   readonly commit: string | undefined;
   readonly timeMs: number;
-}
-
-/** A row of Moodle's grading worksheet. */
-export interface MoodleParticipant {
-  /** The number in the names of the export's entries. It differs between assignments, and isn't the user's ID. */
-  readonly id: string;
-  readonly name: string;
-  readonly email: string;
-  readonly login: string;
-  /** This is empty unless the assignment is a group assignment. */
-  readonly group: string;
-  readonly timeMs: number | undefined;
-  /** A reopened attempt counts as a draft. The status is undefined if Moodle's wording is unknown. */
-  readonly status: "submitted" | "draft" | "none" | undefined;
-  /** The end of an extension that was granted in Moodle, in ISO 8601. */
-  readonly extension: string | undefined;
-  /** How late Moodle says that the work is, such as "1 day 6 hours", and the range that it rounds down to that. */
-  readonly lateness: { readonly text: string; readonly minMs: number; readonly maxMs: number } | undefined;
-  /** This is undefined if the assignment has no grade, or uses a scale. */
-  readonly maxGrade: number | undefined;
 }
 
 /** A submission from Canvas's API: https://canvas.instructure.com/doc/api/submissions.html. */

@@ -1,4 +1,5 @@
 import type { Roster } from "../gradebook/roster.ts";
+import type { ExportEntry, ExportListing } from "./reader-protocol.ts";
 
 /** The input of `readSubmissions` in read-submissions.ts. `formatIntakeTable` in table.ts prints its result. */
 export interface IntakeOptions {
@@ -83,6 +84,36 @@ export interface IntakeRow {
   /** This is undefined if the entry matches nobody on the roster, or several people. */
   readonly submitter: string | undefined;
   readonly details: readonly string[];
+  /** An entry has these if it wasn't read, because it matched no enrolled student. Releases up to 2.2.0 recorded none. */
+  readonly clues?: OwnerClues;
+}
+
+/** All that says whose an entry is, besides its name. */
+export interface OwnerClues extends Pick<ExportEntry, "kind">, Pick<ExportListing, "gradescope"> {
+  /** The name of the export's folder or archive. */
+  readonly exportName: string;
+  /** The rows of the grading worksheet that it may belong to. */
+  readonly moodle: readonly MoodleParticipant[];
+}
+
+/** A row of Moodle's grading worksheet. */
+export interface MoodleParticipant {
+  /** The number in the names of the export's entries. It differs between assignments, and isn't the user's ID. */
+  readonly id: string;
+  readonly name: string;
+  readonly email: string;
+  readonly login: string;
+  /** This is empty unless the assignment is a group assignment. */
+  readonly group: string;
+  readonly timeMs: number | undefined;
+  /** A reopened attempt counts as a draft. The status is undefined if Moodle's wording is unknown. */
+  readonly status: "submitted" | "draft" | "none" | undefined;
+  /** The end of an extension that was granted in Moodle, in ISO 8601. */
+  readonly extension: string | undefined;
+  /** How late Moodle says that the work is, such as "1 day 6 hours", and the range that it rounds down to that. */
+  readonly lateness: { readonly text: string; readonly minMs: number; readonly maxMs: number } | undefined;
+  /** This is undefined if the assignment has no grade, or uses a scale. */
+  readonly maxGrade: number | undefined;
 }
 
 /** The result of `readSubmissions`. Every top-level entry of every export has exactly one row. */

@@ -169,8 +169,7 @@ function suggestCollecting({ columns }: GradebookAssignment): string {
 }
 
 function explainNoMark({ status, due }: ColumnMark): string {
-  if (status === "ungraded")
-    return "Their work isn't graded. Grade a corrected submission, or set the mark with an override.";
+  if (status === "ungraded") return "Their work isn't graded, and the class page says why.";
   return due === undefined
     ? 'They have handed in nothing. Give the chapter a "due" date in class.json, after which missing work earns 0.'
     : "Their deadline is still ahead. Grade again after it.";

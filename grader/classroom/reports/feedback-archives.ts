@@ -69,12 +69,13 @@ export function writeFeedbackArchives(
   return written;
 }
 
+const getAttachmentId = (name = "") => Number(/_\d+_(\d+)_/.exec(name)?.[1] ?? 0);
+
 /**
  * Chooses among the names of a submitter's uploads, which differ if only some chapters were collected again. An upload for
  * a later deadline belongs to another assignment. Of the rest, Canvas's latest attempt has the highest attachment ID.
  */
 function chooseEntry(names: readonly string[], laterEntries: ReadonlySet<string>): string | undefined {
-  const getAttachmentId = (name: string) => Number(/_\d+_(\d+)_/.exec(name)?.[1] ?? 0);
   const newestFirst = names.toSorted((a, b) => getAttachmentId(b) - getAttachmentId(a));
   return newestFirst.find((name) => !laterEntries.has(name)) ?? newestFirst[0];
 }
@@ -107,6 +108,8 @@ function findEntry(
   const uploads = [select("taken", "merged"), isContested ? [] : select("rejected"), ...earlier]
     .map((names) => names.filter(isMatch))
     .filter((names) => names.length > 0);
+  // Work may have no time, and an old download may have been graded last, but Canvas's IDs grow with each attempt.
+  if (platform === "canvas") uploads.sort((a, b) => getAttachmentId(b[0]) - getAttachmentId(a[0]));
   const entries = uploads.find((names) => !names.some((name) => laterEntries.has(name))) ?? uploads[0];
   return entries?.find((entry) => /\.zip$/i.test(entry)) ?? entries?.[0];
 }

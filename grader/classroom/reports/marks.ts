@@ -5,7 +5,7 @@ import { joinWords, pluralize } from "#lib/text";
 import { findAssignment, selectMarks } from "../gradebook/assignments.ts";
 import { type ClassClock, toLocalTime } from "../gradebook/class-time.ts";
 import { getColumnKey } from "../gradebook/columns.ts";
-import { describeStatus, findAssignmentMark } from "../gradebook/format-marks.ts";
+import { describeStatus, findAssignmentMark, listOverruledRejections } from "../gradebook/format-marks.ts";
 import type {
   AssignmentMark,
   ColumnMark,
@@ -146,6 +146,9 @@ export function describeStack(submission: MarkedSubmission | undefined): string 
 export function explainMark(mark: ColumnMark, total?: AssignmentMark): string[] {
   const { submission, otherSubmissions, due, extension, override, maxPoints } = mark;
   const sentences = [...mark.problems];
+  const overruled = listOverruledRejections(mark);
+  if (overruled.length > 0)
+    sentences.push("Your latest upload was rejected, so an earlier one counts.", ...overruled);
   const deadline = due && `${extension ? "Your extended" : "The"} deadline is ${formatTime(due, mark)}.`;
   if (submission) {
     const { report, rawPoints, extraPoints, daysLate, graceDays, penaltyPercent, points } = submission;

@@ -32,7 +32,9 @@ export function toStudentView(mark: ColumnMark): ColumnMark {
     ...mark,
     submission: submission && viewSubmission(submission),
     otherSubmissions: otherSubmissions.map(viewSubmission),
-    problems: problems.length > rejections.length ? [...rejections, gradingFailure] : rejections,
+    problems: [
+      ...new Set(problems.map((problem) => (rejections.includes(problem) ? problem : gradingFailure))),
+    ],
   };
 }
 

@@ -101,7 +101,7 @@ const outcomes: readonly IntakeRow["outcome"][] = [
   "taken",
 ];
 
-/** Shows the outcome of each entry of the latest export. */
+/** Shows the outcome of each entry of a column's table. */
 export function IntakeTable({ rows }: { rows: readonly IntakeRow[] }): VNode {
   if (rows.length === 0) return <p class="muted">No export has been read.</p>;
   const groups = outcomes
@@ -109,7 +109,10 @@ export function IntakeTable({ rows }: { rows: readonly IntakeRow[] }): VNode {
     .filter(({ length }) => length > 0);
   return (
     <>
-      <p>The latest export: {groups.map((group) => `${group.length} ${group[0]?.outcome}`).join(", ")}.</p>
+      <p>
+        Each submitter's latest entries, and those without an owner:{" "}
+        {groups.map((group) => `${group.length} ${group[0]?.outcome}`).join(", ")}.
+      </p>
       <div class="card scroll">
         <table class="sortable" data-filter="Filter by entry, submitter or outcome">
           <thead>

@@ -166,6 +166,12 @@ test("Canvas feedback keeps the downloaded name, and has the format that the nam
   expect(page).not.toContain("contribute");
 });
 
+test("Canvas feedback is named after the latest attempt, even if an earlier one was taken", async () => {
+  const latest = { ...taken("adalo", "ada_41_950_work.zip"), outcome: "rejected" } as const;
+  const { unzip } = write("attempts", { intake: [taken("adalo", "ada_41_901_work.zip"), latest] });
+  expect([...(await unzip("canvas-feedback.zip")).keys()]).toEqual([latest.entry]);
+});
+
 test("Moodle feedback goes to the participant who submitted, and to nobody if two claim to be the student", async () => {
   const intake: IntakeRow[] = [
     taken("adalo", "Adá Lovelace_7_assignsubmission_file_"),

@@ -5,7 +5,7 @@ import { updateGradebook } from "#classroom/gradebook/build-gradebook.ts";
 import { GradebookStore } from "#classroom/gradebook/store.ts";
 import { addTestIntake } from "#classroom/gradebook/test-class.ts";
 import { TestClass } from "#classroom/grading/test-class.ts";
-import type { MoodleParticipant } from "#classroom/intake/times.ts";
+import type { MoodleParticipant } from "#classroom/intake/types.ts";
 import { writeReports } from "#classroom/reports/write-reports.ts";
 
 const column = "90-counter";

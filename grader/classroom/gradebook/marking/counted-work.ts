@@ -47,8 +47,7 @@ export function countAssignment(
       .flatMap(({ submissions }) => submissions)
       .some(({ stored, marked }) => marked?.points && Date.parse(stored.receivedAt) < Date.parse(time));
   const columns = works.map((work) => {
-    const withholdsMark = judgeRejections(work.uploads, hadPointsBefore) === "withheld";
-    return { work, mark: countColumn(policy, work, student, withholdsMark) };
+    return { work, mark: countColumn(policy, work, student, judgeRejections(work.uploads, hadPointsBefore)) };
   });
   const marks = columns.map(({ mark }) => mark);
   return { mark: sumAssignment(policy, assignment, marks, student), columns };
@@ -58,18 +57,27 @@ function countColumn(
   policy: GradingPolicy,
   work: ScoredWork,
   student: Student,
-  withholdsMark: boolean,
+  judgment: ReturnType<typeof judgeRejections>,
 ): CountedColumn["mark"] {
   const { column, submitter, excluded } = work;
   const rejections = listOpenReasons(work.uploads);
+  const withholdsMark = judgment === "withheld";
+  const unread = column.intake.filter(({ possibleOwners }) => possibleOwners?.includes(submitter.name));
+  // An entry that is certainly theirs may be their best work, so nothing else counts until it has been graded.
+  const isWaiting = unread.some(({ possibleOwners }) => possibleOwners?.length === 1);
   // Another installment's work that is too late to earn anything is normally shown, to explain the 0.
   const wouldHideRejection = ({ marked, isForOtherInstallment }: ScoredSubmission) =>
     withholdsMark && isForOtherInstallment && marked?.points === 0;
   const [submission, ...otherSubmissions] = work.submissions
-    .filter((scored) => hasWorkOnInstallment(column, scored) && !wouldHideRejection(scored))
+    .filter((scored) => !isWaiting && hasWorkOnInstallment(column, scored) && !wouldHideRejection(scored))
     .flatMap(({ marked }) => marked ?? [])
     .sort(compareSubmissions);
-  const gradingProblems = work.submissions.flatMap(listGradingProblems);
+  const gradingProblems = [
+    ...work.submissions.flatMap(listGradingProblems),
+    ...(submission
+      ? []
+      : unread.map(({ entry, details }) => `The entry ${entry} hasn't been read. ${details.join(" ")}`)),
+  ];
   let status: MarkStatus = work.isOverdue ? "missing" : "pending";
   if (submission) status = "graded";
   else if (withholdsMark || gradingProblems.length > 0) status = "ungraded";
@@ -91,7 +99,7 @@ function countColumn(
     override: overrides.override,
     adjustments: overrides.adjustments,
     isExcused,
-    problems: [...rejections, ...gradingProblems],
+    problems: [...(judgment === "has a readable upload" ? [] : rejections), ...gradingProblems],
     rejections,
     ignored: submission ? (submission.origin.ignored ?? []) : listIgnoredFiles(work),
     uploadWithoutWork: work.uploadWithoutWork,

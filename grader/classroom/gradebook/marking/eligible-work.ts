@@ -39,7 +39,7 @@ export interface EligibleWork {
   readonly excluded: ExcludedWork;
   /** What each intake of the column found. This is empty unless one of them rejected an upload. */
   readonly uploads: readonly UploadOutcome[];
-  /** The name of a readable upload in the latest download, if the submitter has never handed in work on this chapter. */
+  /** The name of their latest upload, if it is readable and the submitter has never handed in work on this chapter. */
   readonly uploadWithoutWork: string | undefined;
 }
 

@@ -2,10 +2,14 @@
 
 import { rmSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
+import { explainMark } from "#classroom/reports/marks.ts";
+import { toStudentView } from "#classroom/reports/student-view.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { listProblems } from "../format-marks.ts";
+import type { ColumnMark } from "../gradebook.ts";
 import { GradebookStore } from "../store.ts";
 import { addTestIntake, afterDue, due, first, openTestClass, second } from "../test-class.ts";
+import { listWarnings } from "../warnings.ts";
 
 const path = createTestFolder();
 const { submit, update } = openTestClass(path);
@@ -63,4 +67,21 @@ test("an upload for one assignment doesn't settle the rejection of another", asy
   collect(8, second);
   expect(await readMark(settings)).toBeUndefined();
   expect(listProblems((await update(settings)).gradebook).join()).toContain("It is damaged.");
+});
+
+test("a damaged upload after a good one is only a warning, which says that the earlier one counts", async () => {
+  collect(1, first);
+  reject(2);
+  const { gradebook } = await update();
+  expect(listProblems(gradebook)).toEqual([]);
+  expect(listWarnings(gradebook)).toEqual([
+    expect.stringMatching(
+      /^ada, assignment 01\+05: .* an earlier one counts \(ada, which was collected on .*It is damaged\.$/,
+    ),
+  ]);
+  const mark = toStudentView(gradebook.rows[0]?.marks[0] as ColumnMark);
+  expect(explainMark(mark).slice(0, 2)).toEqual([
+    "Your latest upload was rejected, so an earlier one counts.",
+    "It is damaged.",
+  ]);
 });
