@@ -235,7 +235,8 @@ export class ServerState {
     }
     this.sentTerm = term;
     this.minTerm = term;
-    this.#maxSettledTerm = term;
+    // A sole member wins without sending anything, so this message may have waited in a batch since before that election.
+    this.#maxSettledTerm = Math.max(term, this.ownTerm?.term ?? 0);
   }
 
   /** Forgets what a crash may erase. The server may also have persisted an election that it never announced. */

@@ -115,11 +115,18 @@ export class CommitTracker {
     return undefined;
   }
 
-  /** Checks that an AppendEntries truncated no committed entry. The replacement entries have already been appended. */
-  onTruncate(server: ServerMirror, from: number, entries: readonly Entry[]): LogViolation | undefined {
+  /** Checks that an AppendEntries from `term` truncated no committed entry. Its own entries have already been appended. */
+  onTruncate(
+    server: ServerMirror,
+    term: number,
+    from: number,
+    entries: readonly Entry[],
+  ): LogViolation | undefined {
     for (const [offset, entry] of entries.entries()) {
       const commit = this.#commits[from + offset];
       if (!commit || commit.term !== entry.term || server.has(from + offset, commit.term, false)) continue;
+      // A leader from before the commit may lack the entry, and can still reach a server outside the majority.
+      if (term < commit.inTerm) continue;
       const text =
         `${server.id} truncated entry ${from + offset}, ${describeEntry(entry)} from term ${entry.term}, ` +
         `but that entry is committed: ${commit.by} has already applied it.`;

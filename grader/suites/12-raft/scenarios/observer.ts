@@ -89,9 +89,10 @@ export class ClusterObserver {
         violation ??= this.#onSend(server, effect.to, outgoing, event);
       }
     }
-    if ((message as RaftMessage | undefined)?.type !== "AppendEntries") return violation;
+    const request = message as RaftMessage | undefined;
+    if (request?.type !== "AppendEntries") return violation;
     for (const { index, entries } of removed)
-      violation ??= this.#committed.onTruncate(server, index, entries);
+      violation ??= this.#committed.onTruncate(server, request.term, index, entries);
     return violation;
   }
 

@@ -1,0 +1,37 @@
+/* Things that a correct server does under so few seeds that grading the alternative solutions would seldom show them. */
+
+import { expect, test } from "vitest";
+import { Choices, NodeDriver } from "#engine/testkit/index.ts";
+import type { Entry, RaftMessage } from "#protocol/12-raft";
+import { PeerCluster } from "../model/peers.ts";
+import { drawSetup } from "../model/setup.ts";
+import { ServerState } from "../model/state.ts";
+import { CommitTracker } from "../scenarios/commit-tracker.ts";
+import { ServerMirror } from "../scenarios/server-mirror.ts";
+
+test("a reply that was held since term 4 doesn't undo a sole member's victory in term 5", () => {
+  const random = new Choices([]);
+  const setup = drawSetup(random, { through: "replication" });
+  const state = new ServerState(setup, new NodeDriver<RaftMessage>(), new PeerCluster(setup, random));
+  // The model learns of the victory from the server's NoOp, before any message has left.
+  state.allowTerm(5);
+  state.ownTerm = { term: 5, isOver: false, mayBeOver: false };
+
+  state.revealTerm("AppendEntriesReply", 4);
+  state.revealTerm("BecameLeader", 5);
+  expect(() => state.revealTerm("AppendEntries", 6)).toThrow("Expected at most term 5");
+});
+
+test("only a leader from before a commit may overwrite the entry on a server that it still reaches", () => {
+  const members = ["n1", "n2", "n3", "n4", "n5"];
+  const entry: Entry = { type: "Command", term: 6, command: "put x" };
+  const createServer = (id: string, own: Entry) =>
+    Object.assign(new ServerMirror(id, members), { first: 1, entries: [own], term: 16 });
+  const follower = createServer("n1", entry);
+  const overwritten = createServer("n5", { type: "NoOp", term: 15 });
+  const tracker = new CommitTracker(new Map([follower, overwritten].map((each) => [each.id, each])), true);
+  expect(tracker.onCommit(follower, 1)).toBeUndefined();
+
+  expect(tracker.onTruncate(overwritten, 15, 1, [entry])).toBeUndefined();
+  expect(tracker.onTruncate(overwritten, 16, 1, [entry])?.text).toContain("that entry is committed");
+});
