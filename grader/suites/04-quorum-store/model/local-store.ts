@@ -217,7 +217,9 @@ export class LocalStore {
   onRead(from: NodeId, read: ReplicaRead): void {
     const { node, self } = this.#setup;
     const { commitment, expectations } = this.#get(read.key);
-    const open = { from, read, atMs: node.nowMs, commitment, expectations };
+    // The replies to a read and its duplicate look alike, and may leave in either order, so both are judged as the first.
+    const first = this.#findOpenRead(from, read);
+    const open = first ? { ...first } : { from, read, atMs: node.nowMs, commitment, expectations };
     this.#openReads.add(open);
     node.expectWithin(
       0,
@@ -228,11 +230,15 @@ export class LocalStore {
     );
   }
 
+  #findOpenRead(reader: NodeId, { opId, key }: Pick<ReplicaRead, "opId" | "key">): OpenRead | undefined {
+    return [...this.#openReads].find(
+      ({ from, read }) => from === reader && read.opId === opId && read.key === key,
+    );
+  }
+
   checkReadReply(to: NodeId, { opId, key, row }: ReplicaReadReply): void {
     const { node, self } = this.#setup;
-    const open = [...this.#openReads].find(
-      ({ from, read }) => from === to && read.opId === opId && read.key === key,
-    );
+    const open = this.#findOpenRead(to, { opId, key });
     if (!open) return;
     this.#openReads.delete(open);
     const extraField = Object.keys(row ?? {}).find((name) => !["key", "version", "value"].includes(name));

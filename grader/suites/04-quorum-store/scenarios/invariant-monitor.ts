@@ -222,7 +222,10 @@ export class InvariantMonitor {
       if (row) this.#recordHint(node, key, row.version);
       return;
     }
-    const known = this.#openReads.get(readKeyOf(node, to, reply))?.shift();
+    // The replies to a read and its duplicates may leave in any order, so each counts for the latest that it satisfies.
+    const open = this.#openReads.get(readKeyOf(node, to, reply)) ?? [];
+    const index = open.findLastIndex((then) => !then || !isOlder(row?.version, then.version));
+    const [known] = open.splice(Math.max(0, index), 1);
     if (known && isOlder(row?.version, known.version)) {
       if (row === null && this.#mayBePurged(key, known.version)) return;
       const now = row ? `${formatValueOrNull(row.value)}, version ${formatVersion(row.version)}` : "no row";
