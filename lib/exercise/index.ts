@@ -66,4 +66,10 @@ declare global {
   var console: Console;
   /** Returns a deep copy of a value. Unlike a message or a value read from disk, the copy isn't frozen. */
   function structuredClone<T>(value: T): T;
+  interface TextEncoder {
+    /** Returns the UTF-8 bytes of a string. */
+    encode(input?: string): Uint8Array<ArrayBuffer>;
+  }
+  // This must be the type that the DOM declares, since a program may have both.
+  var TextEncoder: { prototype: TextEncoder; new (): TextEncoder };
 }

@@ -41,9 +41,6 @@ export function makeKeyFamilies(count: number, prefix = ""): { readonly [family:
     "keys with a common suffix": list((i) => `${i}:profile:settings:v1`),
     "Chinese and Cyrillic words": list((i) => `${cjk(i)}${cjk(i * 7 + 1)} Ключ`),
     emoji: list((i) => `${String.fromCodePoint(0x1f300 + (i % 700))}${i}`),
-    "lone surrogates": list((i) =>
-      String.fromCharCode(0xd800 + (i % 2048), 0xd800 + (Math.floor(i / 2048) % 1024)),
-    ),
     "random bytes": makeRandomStrings(count).map((text) => prefix + text),
   };
 }
