@@ -274,7 +274,7 @@ function computeMean(values: readonly number[]): number {
 
 /** With a backoff this short, a retry is due before a batch would be synced. */
 function checkEarlyCrashes(): void {
-  const config = { server: "s1", baseMs: 1, capMs: 800 };
+  const config = { server: "s1", baseMs: 10, capMs: 800 };
   checkIdsAfterEarlyCrash<ClientMessage>({
     start: () =>
       new RestartableHarness<ClientMessage>(() => new exercise.Client(config), { self: "c1", peers: ["s1"] }),
