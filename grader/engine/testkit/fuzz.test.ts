@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import { historyInvariant } from "#lib/check";
+import { maxLoopIterations, throwRunaway } from "#lib/exercise";
 import { type FaultKind, faultKinds, parseReplay, run, scenario } from "#lib/nemesis";
 import { Stream } from "#lib/random";
 import { type AnyNode, type Violation, violationOf } from "#lib/sim";
@@ -217,4 +218,25 @@ test("a miss that doesn't reproduce is nondeterminism, and not bad luck", () => 
       submission,
     ),
   ).toThrow("but not the second time");
+});
+
+test("a loop that reaches the step limit is excused only once a long pause has ended", () => {
+  const catchingUp = scenario<typeof submission>({
+    name: "00/catching-up",
+    faultsMs: 0,
+    healMs: 100,
+    build: () => ({
+      nodes: {
+        n1: () => ({
+          onStart: (ctx) => ctx.setTimer("tick", 50),
+          onTimer: () => throwRunaway("wheel.ts:1", maxLoopIterations),
+          onMessage() {},
+        }),
+      },
+      eventually: [{ anomaly: violationOf("it ends"), check: () => "It goes on." }],
+      completed: () => 0,
+    }),
+  });
+  expect(runScenario(catchingUp, submission, { longPauseEndMs: 50 }).failure?.ms).toBe(50);
+  expect(() => runScenario(catchingUp, submission, { longPauseEndMs: 60 })).toThrow("wheel.ts:1");
 });

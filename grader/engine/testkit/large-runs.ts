@@ -1,3 +1,4 @@
+import { getStepCount, maxLoopIterations } from "#lib/exercise";
 import { type Anomaly, app, type Node, type NodeHarness, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import { fail } from "./assert.ts";
@@ -96,6 +97,12 @@ const maxWakeUps = 200;
 /** A long wait ends once a pause makes more timers fire than this. The next would fire twice as many, and 10,000 count as a flood. */
 const maxOverdueTimers = 4_000;
 
+/** It also ends once a pause costs this many steps. The next would cost twice as many, and soon look like an endless loop. */
+const maxOverdueSteps = maxLoopIterations / 10;
+
+/** The length of the first pause of {@link skipAhead}, in ms. Even a 1 ms tick can be made up for after it. */
+const firstPauseMs = 2_000;
+
 /** What {@link waitLong} needs in order to run a node. A `NodeDriver` has all of it. */
 interface WaitingNode {
   readonly harness: Pick<NodeHarness<unknown, unknown>, "nowMs" | "nextTimerMs" | "firedTimerCount">;
@@ -109,7 +116,8 @@ interface WaitingNode {
  * would take too long to simulate, so it is paused for most of that time. Its timers then fire late.
  *
  * A node that makes up for every tick that it has missed would take just as long after the pause. Its wait ends after about
- * 13,000 ticks, which is less than a week if it ticks more than once a minute.
+ * 13,000 ticks, which is less than a week if it ticks more than once a minute. If it makes up for them in a loop, its wait
+ * ends after a few million steps.
  */
 export function waitLong(node: WaitingNode): void {
   const { harness } = node;
@@ -117,14 +125,31 @@ export function waitLong(node: WaitingNode): void {
   const untilMs = startMs + longWaitMs;
   for (let count = 0; count < maxWakeUps && harness.nowMs < untilMs; count++)
     node.advance(Math.max(0, Math.min(harness.nextTimerMs, untilMs) - harness.nowMs));
-  // Each pause doubles the time that has passed, so we notice a node that catches up before it has too much to make up for.
-  for (let overdueCount = 0; overdueCount <= maxOverdueTimers && harness.nowMs < untilMs; ) {
+  pauseUntil(node, startMs, untilMs);
+  node.advance(maxBatchMs);
+}
+
+/**
+ * Lets `ms` pass in a few pauses, which keeps a test cheap for a node that polls. Its timers fire late. As in
+ * {@link waitLong}, less time passes for a node that makes up for every tick that it has missed.
+ */
+export function skipAhead(node: Omit<WaitingNode, "pause">, ms: number): void {
+  const { harness } = node;
+  const waiting = { harness, advance: (ms: number) => node.advance(ms) };
+  pauseUntil(waiting, harness.nowMs - firstPauseMs, harness.nowMs + ms);
+}
+
+/** Each pause doubles the time since `startMs`, so we notice a node that catches up before it has too much to make up for. */
+function pauseUntil(node: WaitingNode, startMs: number, untilMs: number): void {
+  const { harness } = node;
+  while (harness.nowMs < untilMs) {
     const { nowMs, firedTimerCount } = harness;
+    const stepCount = getStepCount();
     const pauseMs = Math.min(untilMs - nowMs, Math.max(1, nowMs - startMs));
     node.pause?.(pauseMs);
     harness.nowMs = Math.max(harness.nowMs, nowMs + pauseMs);
     node.advance(0);
-    overdueCount = harness.firedTimerCount - firedTimerCount;
+    if (harness.firedTimerCount - firedTimerCount > maxOverdueTimers) return;
+    if (getStepCount() - stepCount > maxOverdueSteps) return;
   }
-  node.advance(maxBatchMs);
 }

@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
+import { countIteration } from "#lib/exercise";
 import { type Context, type Node, NodeHarness, type NodeId } from "#lib/sim";
 import { defineRules } from "../course/rules.ts";
 import { assertThat } from "./assert.ts";
 import { checkCrashSweep } from "./crash-sweep.ts";
-import { longWaitMs, waitLong } from "./large-runs.ts";
+import { longWaitMs, skipAhead, waitLong } from "./large-runs.ts";
 import { NodeDriver } from "./node-driver.ts";
 import type { NodeModel } from "./node-model.ts";
 
@@ -131,4 +132,32 @@ test("a long wait ends early for a node that has too many missed ticks to make u
 
 test("a long wait lasts the whole week for a node that makes up for a tick each minute", () => {
   expect(waitAtFixedRate(60_000).nowMs).toBeGreaterThanOrEqual(longWaitMs);
+});
+
+/** Starts a node that makes up for missed 1 ms ticks in a loop, and counts its steps as compiled code does. */
+function startTimingWheel() {
+  let tickedMs = 0;
+  const tick = (ctx: Ctx) => {
+    for (let count = 1; tickedMs < ctx.now; tickedMs++) countIteration("wheel.ts:1", count++);
+    ctx.setTimer("Heartbeat", 10);
+  };
+  const harness = new NodeHarness<Message, Timer>(
+    { onStart: tick, onTimer: tick, onMessage() {} },
+    { self: "n1", peers: [] },
+  );
+  return { harness, advance: (ms: number) => harness.advance(ms) };
+}
+
+test.each([waitLong, skipAhead])("$name ends before a loop over missed ticks looks endless", (wait) => {
+  const node = startTimingWheel();
+  wait(node, longWaitMs);
+  expect(node.harness.nowMs).toBeGreaterThan(1_000_000);
+});
+
+test("skipping ahead takes exactly as long as asked for a node with an ordinary periodic timer", () => {
+  const node = new NodeDriver<Message>();
+  node.start(createModel("syncs at once"), { seed: 1, clockMs: 0 });
+  skipAhead(node, 3_600_000);
+  expect(node.nowMs).toBe(3_600_000);
+  expect(node.harness.firedTimerCount).toBeLessThan(20);
 });

@@ -7,6 +7,7 @@ import {
   fuzz,
   largeCount,
   maxBatchMs,
+  skipAhead,
   waitLong,
 } from "#engine/testkit/index.ts";
 import type { Exercise, ServerMessage } from "#protocol/01-first-node";
@@ -145,13 +146,17 @@ const neededRequests = [
   { from: "c1", requestId: 11, firstIncomplete: 9 },
 ];
 
+function skipDay({ node }: ServerHarness): void {
+  skipAhead({ harness: node, advance: (ms) => node.advance(ms) }, 86_400_000);
+  node.advance(maxBatchMs);
+}
+
 /** Repeats each of those requests. Silence is a mistake in applying the mark, so only that step `requiresReply`. */
 function checkNeededReplies({ requiresReply }: { requiresReply: boolean }): void {
   const s1 = createHarness();
   const originals = neededRequests.map(({ from, requestId, firstIncomplete }) => {
     // A day passes before each request, since a reply's age is no reason to discard it.
-    s1.node.nowMs += 86_400_000;
-    s1.node.advance(maxBatchMs);
+    skipDay(s1);
     return s1.add(from, requestId, 1, firstIncomplete);
   });
   for (const [i, { from, requestId, firstIncomplete }] of neededRequests.entries()) {
@@ -254,11 +259,7 @@ describe("Step 5: Garbage collection", () => {
       }
     };
     sendAll("In its turn,", anomalies.wrongResult);
-    for (let day = 1; day <= 40; day++) {
-      // Skipping ahead fires a periodic timer once a day, however short its period is.
-      s1.node.nowMs += 86_400_000;
-      s1.node.advance(maxBatchMs);
-    }
+    for (let day = 1; day <= 40; day++) skipDay(s1);
     // A new request gives the server a chance to clean up.
     s1.add("c1", largeCount + 2, 0, 1);
     sendAll("After 40 days, a duplicate of", anomalies.discardedReply);

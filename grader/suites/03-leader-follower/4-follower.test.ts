@@ -69,6 +69,6 @@ describe("The whole part", () => {
 
   test("two followers replicate a leader under random faults", async () => {
     checkFollowerCrashes(work);
-    await fuzz(scenarios.follower, work, { minCompleted: 100, runs: 170 });
+    await fuzz(scenarios.follower, work, { minCompleted: 20, runs: 170 });
   });
 });

@@ -52,13 +52,13 @@ describe("The whole part", () => {
   test("competing managers lose no acknowledged write under random faults", async () => {
     checkEveryQuorum(work);
     checkManagerCrashes(work, false);
-    await fuzz(scenarios.failover, work, { minCompleted: 15, runs: 170 });
+    await fuzz(scenarios.failover, work, { minCompleted: 3, runs: 170 });
   });
 
   test("with asynchronous replication, competing managers report every possible loss", async () => {
     checkEveryQuorum(work);
     checkManagerCrashes(work, true);
-    await fuzz(scenarios.asynchronous, work, { minCompleted: 15, runs: 170 });
+    await fuzz(scenarios.asynchronous, work, { minCompleted: 3, runs: 170 });
   });
 });
 

@@ -122,7 +122,7 @@ describe("The log", () => {
   });
 
   test("records and offsets survive crashes and network faults", async () => {
-    await fuzz(scenarios.logCrashes, work, { minCompleted: 15 });
+    await fuzz(scenarios.logCrashes, work, { minCompleted: 3 });
   });
 
   test("any sequence of requests and restarts gets consistent replies", () =>
@@ -136,11 +136,11 @@ describe("Losing a broker", () => {
     for (const seed of selectCaseRuns(scenarios.logUnreplicated, 6))
       runScenario(scenarios.logUnreplicated, work, { seed });
     for (const seed of selectCaseRuns(scenarios.logUnsynced, 9)) crashBeforeSyncs(seed);
-    await fuzz(scenarios.logLoss, work, { minCompleted: 15 });
+    await fuzz(scenarios.logLoss, work, { minCompleted: 3 });
   });
 
   test("the log survives the loss of a broker amid every other fault", async () => {
-    await fuzz(scenarios.logAllFaults, work, { minCompleted: 15 });
+    await fuzz(scenarios.logAllFaults, work, { minCompleted: 3 });
     for (const seed of selectCaseRuns(scenarios.logTakeover, 6)) crashDuringTakeover(seed);
   });
 

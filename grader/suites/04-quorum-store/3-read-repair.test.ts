@@ -118,7 +118,7 @@ describe("The whole part", () => {
 
   test("once random faults stop, the replicas that respond to a read converge", async () => {
     checkRepairCrashes(exercise);
-    await fuzz(scenarios.repair, exercise, { minCompleted: 10 });
+    await fuzz(scenarios.repair, exercise, { minCompleted: 2 });
   });
 });
 

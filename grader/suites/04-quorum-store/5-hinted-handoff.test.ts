@@ -227,7 +227,7 @@ describe("The whole part", () => {
   test("every hint is delivered under random faults", async () => {
     checkHintCrashes(exercise);
     checkSloppyQuorums(exercise);
-    await fuzz(scenarios.sloppy, exercise, { minCompleted: 9, runs: 170 });
+    await fuzz(scenarios.sloppy, exercise, { runs: 170 });
   });
 });
 

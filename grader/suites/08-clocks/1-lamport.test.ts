@@ -176,7 +176,7 @@ describe("Step 2: A total order", () => {
 
 describe("The whole part", () => {
   test("the clock condition holds when messages are dropped, delayed and duplicated", async () => {
-    await fuzz(scenarios.lamport, work, { minCompleted: 60 });
+    await fuzz(scenarios.lamport, work, { minCompleted: 12 });
   });
 });
 

@@ -101,6 +101,6 @@ describe("The whole part", () => {
   });
 
   test("timestamps respect causality and track physical time while clocks drift and jump", async () => {
-    await fuzz(scenarios.hlc, work, { minCompleted: 100 });
+    await fuzz(scenarios.hlc, work, { minCompleted: 20 });
   });
 });

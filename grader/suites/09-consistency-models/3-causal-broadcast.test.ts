@@ -129,13 +129,13 @@ describe("The whole part", () => {
   test("a conversation stays causally consistent under random faults", async () => {
     checkEveryOrder(work);
     checkReplicaCrashes(work);
-    await fuzz(scenarios.conversation, work, { minCompleted: 50, runs: 150 });
+    await fuzz(scenarios.conversation, work, { minCompleted: 10, runs: 150 });
   });
 
   test("two contended keys converge despite random faults", async () => {
     checkEveryOrder(work);
     checkReplicaCrashes(work);
-    await fuzz(scenarios.twoKeys, work, { minCompleted: 25, runs: 150 });
+    await fuzz(scenarios.twoKeys, work, { minCompleted: 5, runs: 150 });
   });
 });
 

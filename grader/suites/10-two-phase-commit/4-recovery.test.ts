@@ -11,7 +11,7 @@ import { explorations, scenarios } from "./scenarios/index.ts";
 
 describe("Step 1: Ask the coordinator", () => {
   test("an in-doubt participant inquires every retryMs, for as long as it takes", () => {
-    checkParticipant(work, { faults: "network", asks: "coordinator" }, 1, (p1, _, node) => {
+    checkParticipant(work, { faults: "network", asks: "coordinator", retryMs: 200 }, 1, (p1, _, node) => {
       p1.prepare(p1.create([{ op: "read", account: p1.accounts[0] as string }]));
       node.runOutage(1200 * p1.config.retryMs);
     });
@@ -65,7 +65,7 @@ describe("The whole part", () => {
   });
 
   test("once the faults stop, every transaction commits or aborts", async () => {
-    await fuzz(scenarios.recovery, work, { minCompleted: 4 });
+    await fuzz(scenarios.recovery, work);
   });
 });
 

@@ -22,7 +22,7 @@ const createDeposit = ([account]: readonly string[]): Work => [
 
 describe("Step 1: Ask the other participants", () => {
   test("an in-doubt participant never decides unilaterally, however long it waits", () => {
-    checkParticipant(work, { ...withCrashes, faults: "network" }, 1, (p1, _, node) => {
+    checkParticipant(work, { ...withCrashes, faults: "network", retryMs: 200 }, 1, (p1, _, node) => {
       p1.prepare(p1.create(createDeposit(p1.accounts), others));
       node.runOutage(6000 * p1.config.retryMs);
     });

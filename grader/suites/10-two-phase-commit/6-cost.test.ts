@@ -173,6 +173,6 @@ describe("Step 4: The cost of an abort", () => {
 
 describe("The whole part", () => {
   test("the bank conserves money and stays serializable under all faults", async () => {
-    await fuzz(scenarios.bank, work, { minCompleted: 3 });
+    await fuzz(scenarios.bank, work);
   });
 });

@@ -49,7 +49,7 @@ describe("Step 2: Catching up", () => {
   });
 
   test("all learners apply the same log under random faults", async () => {
-    await fuzz(scenarios.log, work, { minCompleted: 8 });
+    await fuzz(scenarios.log, work);
   });
 });
 

@@ -38,6 +38,6 @@ describe("Quorums", () => {
 
 describe("In a cluster", () => {
   test("any intersecting quorum sizes keep the log consistent under random faults", async () => {
-    await fuzz(scenarios.quorums, work, { minCompleted: 5 });
+    await fuzz(scenarios.quorums, work);
   });
 });

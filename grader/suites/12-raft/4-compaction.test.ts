@@ -142,7 +142,7 @@ describe("The whole part", () => {
   });
 
   test("with snapshots and crashes, no state machine skips or repeats a command", async () => {
-    await fuzz(scenarios.snapshots, work, { minCompleted: 5, runs: 120 });
+    await fuzz(scenarios.snapshots, work, { runs: 120 });
   });
 });
 

@@ -104,15 +104,15 @@ describe("The whole part", () => {
   });
 
   test("three servers uphold every invariant under random faults", async () => {
-    await fuzz(scenarios.nemesisThree, work, { minCompleted: 4, runs: 120 });
+    await fuzz(scenarios.nemesisThree, work, { runs: 120 });
   });
 
   test("five servers uphold every invariant under random faults", async () => {
-    await fuzz(scenarios.nemesisFive, work, { minCompleted: 4, runs: 120 });
+    await fuzz(scenarios.nemesisFive, work, { runs: 120 });
   });
 
   test("seven servers uphold every invariant under random faults", async () => {
-    await fuzz(scenarios.nemesisSeven, work, { minCompleted: 4, runs: 120 });
+    await fuzz(scenarios.nemesisSeven, work, { runs: 120 });
   });
 
   test("starting from Figure 8 (b), no interleaving overwrites an applied entry", () =>

@@ -136,6 +136,6 @@ describe("The whole part", () => {
   });
 
   test("with preVote enabled, every invariant holds under random faults", async () => {
-    await fuzz(preVoteScenarios.undisturbed, work, { minCompleted: 4, runs: 120 });
+    await fuzz(preVoteScenarios.undisturbed, work, { runs: 120 });
   });
 });

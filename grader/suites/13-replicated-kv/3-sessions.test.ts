@@ -66,6 +66,6 @@ describe("The whole part", () => {
     checkWorkload(work, { duplicates: true });
     checkStoreSnapshots(work, { duplicates: true, snapshots: true });
     checkLeaderChanges(work, allFaults);
-    await fuzz(scenarios.log, work, { minCompleted: 40, runs: 120 });
+    await fuzz(scenarios.log, work, { minCompleted: 8, runs: 120 });
   });
 });

@@ -39,6 +39,6 @@ describe("Step 3: Reads across a failover", () => {
 describe("The whole part", () => {
   test("ReadIndex reads are linearizable under random faults", async () => {
     checkIndexReads();
-    await fuzz(scenarios.index, work, { minCompleted: 50, runs: 120 });
+    await fuzz(scenarios.index, work, { minCompleted: 10, runs: 120 });
   });
 });

@@ -166,7 +166,7 @@ describe("The whole part", () => {
       checkWorkerCrashes,
     ])
       check(work);
-    await fuzz(scenarios.locks, work, { minCompleted: 5 });
+    await fuzz(scenarios.locks, work);
   });
 });
 

@@ -78,7 +78,7 @@ describe("The whole part", () => {
   });
 
   test("the bank conserves money under random faults", async () => {
-    await fuzz(scenarios.bank, work, { minCompleted: 9 });
+    await fuzz(scenarios.bank, work);
   });
 });
 

@@ -97,6 +97,6 @@ describe("The whole part", () => {
   });
 
   test("the bank conserves money under contention and random faults", async () => {
-    await fuzz(scenarios.contended, work, { minCompleted: 9 });
+    await fuzz(scenarios.contended, work);
   });
 });

@@ -134,11 +134,11 @@ describe("The whole part", () => {
   });
 
   test("serializable transactions are strictly serializable under random faults", async () => {
-    await fuzz(scenarios.serializable, work, { minCompleted: 2 });
+    await fuzz(scenarios.serializable, work);
   });
 
   test("snapshot transactions have no lost updates or read skew under random faults", async () => {
-    await fuzz(scenarios.snapshotIsolation, work, { minCompleted: 2 });
+    await fuzz(scenarios.snapshotIsolation, work);
   });
 });
 

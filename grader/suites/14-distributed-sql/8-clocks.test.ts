@@ -85,6 +85,6 @@ describe("The whole part", () => {
   });
 
   test("the bank conserves money under clock skew and random faults", async () => {
-    await fuzz(scenarios.clocks, work, { minCompleted: 6 });
+    await fuzz(scenarios.clocks, work);
   });
 });

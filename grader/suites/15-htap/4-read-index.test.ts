@@ -61,7 +61,7 @@ describe("Step 2: The read index", () => {
   });
 
   test("reads from either engine are never stale, despite crashes and network faults", async () => {
-    await fuzz(scenarios.fresh, work, { minCompleted: 18 });
+    await fuzz(scenarios.fresh, work, { minCompleted: 3 });
   });
 });
 

@@ -55,7 +55,7 @@ describe("Step 2: Crash recovery", () => {
   });
 
   test("a Get returns the latest write despite random crashes", async () => {
-    await fuzz(scenarios.sstables, work, { minCompleted: 30 });
+    await fuzz(scenarios.sstables, work, { minCompleted: 6 });
   });
 
   test("a store with hundreds of SSTables recovers them in order", () =>

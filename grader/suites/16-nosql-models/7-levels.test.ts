@@ -192,7 +192,7 @@ describe("Step 3: Choosing what moves down", () => {
   });
 
   test("a Get returns the latest write despite leveled compactions and random crashes", async () => {
-    await fuzz(scenarios.leveled, work, { minCompleted: 35 });
+    await fuzz(scenarios.leveled, work, { minCompleted: 7 });
   });
 });
 

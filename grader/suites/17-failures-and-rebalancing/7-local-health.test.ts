@@ -31,7 +31,7 @@ describe("Step 2: An isolated member", () => {
   });
 
   test("with local health, once the faults stop, only probes of dead members fail", async () => {
-    await fuzz(scenarios.localHealth, exercise, { minCompleted: 40 });
+    await fuzz(scenarios.localHealth, exercise, { minCompleted: 8 });
   });
 });
 

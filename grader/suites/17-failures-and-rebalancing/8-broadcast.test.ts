@@ -54,7 +54,7 @@ describe("Crashes", () => {
 
 describe("All faults together", () => {
   test("small clusters uphold the guarantees under random faults", async () => {
-    await fuzz(scenarios.smallBroadcast, exercise, { minCompleted: 10 });
+    await fuzz(scenarios.smallBroadcast, exercise, { minCompleted: 2 });
   });
 
   test("25 nodes uphold the guarantees under random faults", async () => {

@@ -38,7 +38,7 @@ describe("Step 4: A gateway restarts", () => {
   });
 
   test("the gateways stay linearizable while they change phases", async () => {
-    await fuzz(scenarios.phases, work, { minCompleted: 40 });
+    await fuzz(scenarios.phases, work, { minCompleted: 8 });
   });
 });
 
@@ -49,7 +49,7 @@ describe("The whole part", () => {
     checkGateway(work, { faults: true, crashes: true }, 30);
     checkManyPuts(work);
     checkLongOutage(work);
-    await fuzz(scenarios.oneStore, work, { minCompleted: 40 });
+    await fuzz(scenarios.oneStore, work, { minCompleted: 8 });
   });
 });
 

@@ -6,6 +6,7 @@ import {
   ModelBase,
   type NodeDriver,
   type NodeModel,
+  skipAhead,
   vary,
 } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
@@ -163,9 +164,9 @@ export class TransactionServerModel
     this.finish();
   }
 
-  /** Skips up to a month. Pending timers fire only at the end of it, which keeps a polling server cheap. */
+  /** Skips up to a month. Pending timers fire late, which keeps a polling server cheap. */
   #idle(ms = this.random.size(1, monthMs)): void {
-    this.node.harness.nowMs += ms;
+    skipAhead(this.node, ms);
     this.node.settle();
   }
 

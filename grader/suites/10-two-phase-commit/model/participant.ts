@@ -24,6 +24,8 @@ export interface ParticipantOptions {
   /** Whom an in-doubt participant must ask: nobody yet (10.2), its coordinator (10.4), or everyone (10.5). */
   readonly asks: "nobody" | "coordinator" | "everyone";
   readonly accountCount?: number;
+  /** Replaces the random one. Thousands of rounds of the longest would be too many events for a participant that polls. */
+  readonly retryMs?: number;
   /** Ends the run without sending any outcome, for a participant that can only vote so far. */
   readonly endsAfterVotes?: boolean;
 }
@@ -66,7 +68,7 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
     this.#random = random;
     this.#node = node;
     this.accounts = drawKeys(random, options.accountCount ?? random.between(1, 4), { allowUnusual: true });
-    this.timeScaleMs = random.pick([200, 70, 1000, 5000]);
+    this.timeScaleMs = options.retryMs ?? random.pick([200, 70, 1000, 5000]);
     this.config = {
       accounts: Object.fromEntries(this.accounts.map((name) => [name, random.pick([100, 0, 7, 2 ** 33])])),
       retryMs: options.asks === "nobody" ? neverMs : this.timeScaleMs,

@@ -7,6 +7,7 @@ import {
   largeCount,
   maxBatchMs,
   RestartableHarness,
+  skipAhead,
   vary,
 } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
@@ -263,9 +264,9 @@ export function checkLongOutage(work: Exercise): void {
 export function checkLongFreeze(work: Exercise): void {
   const harness = createInMode(work, ["dualWrite", "new", "freeze"]);
   for (let i = 0; i < largeCount; i++) harness.put(vary(`k${i}`), vary("v1"));
-  harness.node.advance(70_000);
-  // Skipping ahead keeps the test cheap for a gateway that polls.
-  harness.node.nowMs += 3_530_000;
+  // One call for all of this time would take a 1 ms tick for a timer that keeps setting itself.
+  for (let second = 0; second < 70; second++) harness.node.advance(1_000);
+  skipAhead({ harness: harness.node, advance: (ms) => harness.node.advance(ms) }, 3_530_000);
   assertThat(
     harness.takeRequests().every(({ request }) => request.type !== "Write"),
     anomalies.twoSources.of("g1"),

@@ -10,8 +10,11 @@ import { getResetCount, getStepCount, setWorkListener, stepsPerCheckpoint } from
 import { pluralize } from "#lib/text";
 import type { TestOutcome } from "../journal.ts";
 
-/** The maximum number of events, which are handler calls and generated runs, in a test with the default number of runs. */
-export const maxEventsPerTest = 10_000_000;
+/**
+ * The maximum number of events, which are handler calls and generated runs, in a test with the default number of runs.
+ * A correct node with a 1 ms tick needs 11 million in the longest test.
+ */
+export const maxEventsPerTest = 30_000_000;
 
 /** The maximum number of steps in a test with the default number of runs. */
 export const maxStepsPerTest = 5_000_000_000;
@@ -38,7 +41,7 @@ interface TestMeter {
   events: number;
   steps: number;
   reportedAtMs: number;
-  /** The limit that the test has exceeded, such as "10,000,000 events". */
+  /** The limit that the test has exceeded, such as "30,000,000 events". */
   exceeded?: string;
 }
 
