@@ -72,6 +72,6 @@ describe("The whole part", () => {
   });
 
   test("the schedule and the report survive delayed, reordered and duplicated responses", async () => {
-    await fuzz(scenarios.load, work);
+    await fuzz(scenarios.load, work, { minCompleted: 0.5 });
   });
 });

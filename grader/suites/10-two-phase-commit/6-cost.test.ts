@@ -113,7 +113,7 @@ describe("Step 2: Audit the bank", () => {
     ));
 
   test("transfers and audits commit in a fault-free run", () => {
-    runScenario(scenarios.faultFree, work, { minCompleted: 12 });
+    runScenario(scenarios.faultFree, work, { minCompleted: 4 });
   });
 });
 

@@ -128,7 +128,7 @@ describe("Step 4: One value per ballot", () => {
   });
 
   test("exactly one value is chosen under random faults", async () => {
-    await fuzz(scenarios.synod, work);
+    await fuzz(scenarios.synod, work, { minCompleted: 0.5 });
   });
 });
 

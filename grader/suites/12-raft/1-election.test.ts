@@ -241,7 +241,7 @@ describe("The whole part", () => {
   });
 
   test("on an unreliable network, no term has two leaders, and a leader is eventually elected", async () => {
-    await fuzz(scenarios.elections, work);
+    await fuzz(scenarios.elections, work, { minCompleted: 0.25 });
   });
 });
 

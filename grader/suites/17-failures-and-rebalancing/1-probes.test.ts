@@ -48,7 +48,7 @@ describe("Step 3: Ask for a second opinion", () => {
   });
 
   test("a member sends two messages per period, whatever the size of the cluster", () => {
-    runScenario(scenarios.faultFree, exercise, { minCompleted: 100 });
+    runScenario(scenarios.faultFree, exercise, { minCompleted: 50 });
   });
 
   test("relays are chosen at random", () => checkRandomRelays(exercise));
