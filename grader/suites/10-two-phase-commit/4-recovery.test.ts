@@ -9,6 +9,15 @@ import { checkParticipant } from "./model/participant.ts";
 import { anomalies } from "./rules.ts";
 import { explorations, scenarios } from "./scenarios/index.ts";
 
+/** Crashes a participant that is in doubt about one transaction for each of its accounts. */
+function checkRestart(accountCount: number): void {
+  checkParticipant(work, { faults: "crashes", asks: "coordinator", accountCount }, 1, (p1, _, node) => {
+    for (const account of p1.accounts) p1.prepare(p1.create([{ op: "read", account }]));
+    node.settle();
+    node.crash();
+  });
+}
+
 describe("Step 1: Ask the coordinator", () => {
   test("an in-doubt participant inquires every retryMs, for as long as it takes", () => {
     checkParticipant(work, { faults: "network", asks: "coordinator", retryMs: 200 }, 1, (p1, _, node) => {
@@ -18,20 +27,14 @@ describe("Step 1: Ask the coordinator", () => {
     checkOldDoubt(work, { asksPeers: false });
   });
 
-  test("a participant recovers every in-doubt transaction by asking its coordinator", () =>
-    checkParticipant(work, { faults: "crashes", asks: "coordinator" }, 40));
+  test("a participant recovers every in-doubt transaction by asking its coordinator", () => {
+    // This comes first, because a generated run may show the same mistake in a far less direct way.
+    checkRestart(1);
+    checkParticipant(work, { faults: "crashes", asks: "coordinator" }, 40);
+  });
 
   test("a restarted participant inquires about all of its transactions, however many there are", () =>
-    checkParticipant(
-      work,
-      { faults: "crashes", asks: "coordinator", accountCount: 120 },
-      1,
-      (p1, _, node) => {
-        for (const account of p1.accounts) p1.prepare(p1.create([{ op: "read", account }]));
-        node.settle();
-        node.crash();
-      },
-    ));
+    checkRestart(120));
 });
 
 describe("Step 2: Answer an inquiry", () => {
