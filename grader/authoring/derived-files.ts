@@ -66,28 +66,26 @@ export function deriveIndexes(root: string, slug: string): DerivedFile[] {
   );
 }
 
-/** Sets a part's `order` in rubric.ts. */
+/** Sets a part's `order` or its `stepFiles` in rubric.ts. */
 export function deriveRubric(
   root: string,
   slug: string,
   part: string,
-  order: readonly string[],
+  field: "order" | "stepFiles",
+  value: object,
 ): DerivedFile[] {
-  return derive(
-    suitePath(root, slug, "rubric.ts"),
-    `the steps of ${part} write ${order.join(", ")}, in that \`order\``,
-    (text) => {
-      const code = new MagicString(text);
-      walk(parse(text), (node) => {
-        if (node.type !== "ObjectExpression") return;
-        const [id, file, old] = ["part", "file", "order"].map((name) =>
-          node.properties.find((each) => getDeclaredName(each) === name),
-        );
-        if (id?.type !== "Property" || getLiteralValue(id.value) !== part) return;
-        if (old) code.overwrite(old.start, old.end, `order: ${JSON.stringify(order)}`);
-        else code.appendLeft((file ?? id).end, `, order: ${JSON.stringify(order)}`);
-      });
-      return code.toString();
-    },
-  );
+  const property = `${field}: ${JSON.stringify(value)}`;
+  return derive(suitePath(root, slug, "rubric.ts"), `the steps of ${part} need ${property}`, (text) => {
+    const code = new MagicString(text);
+    walk(parse(text), (node) => {
+      if (node.type !== "ObjectExpression") return;
+      const [id, file, old] = ["part", "file", field].map((name) =>
+        node.properties.find((each) => getDeclaredName(each) === name),
+      );
+      if (id?.type !== "Property" || getLiteralValue(id.value) !== part) return;
+      if (old) code.overwrite(old.start, old.end, property);
+      else code.appendLeft((file ?? id).end, `, ${property}`);
+    });
+    return code.toString();
+  });
 }

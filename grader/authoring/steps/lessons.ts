@@ -5,7 +5,7 @@ import { readChapterText } from "#engine/course/chapter-text.ts";
 import { findPart, readPristineStubs } from "#engine/course/chapters.ts";
 import { listLessonSteps, readLesson } from "#engine/course/lessons.ts";
 import { folders } from "#engine/course/paths.ts";
-import { listStepHeadings, type Rubric } from "#engine/course/rubric.ts";
+import { listStepHeadings, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
 import { PartialSolution } from "#engine/variants/partial-solution.ts";
 import { outlineSource } from "#engine/variants/source-outline.ts";
 import { readStepCode, type StepCode } from "#engine/variants/step-code.ts";
@@ -123,4 +123,15 @@ export function deriveOrder(lesson: SteppedLesson): string[] | undefined {
   const names = [...new Set(sorted.map(({ name }) => name))];
   const { order = names } = findPart(lesson.rubric, lesson.part);
   return sorted.every((each, i) => each === current[i]) && order.join() === names.join() ? undefined : names;
+}
+
+/** Returns the `stepFiles` that the part's rubric needs, unless it has them already. */
+export function deriveStepFiles({ rubric, part, steps }: SteppedLesson): PartRubric["stepFiles"] {
+  const own = findPart(rubric, part);
+  const entries = steps
+    .slice(0, listStepHeadings(own).length)
+    .map(({ diff }, i) => [i + 1, diff.map(({ file }) => file).sort()] as const)
+    .filter(([, files]) => files.join() !== own.file);
+  const stepFiles = Object.fromEntries(entries);
+  return JSON.stringify(stepFiles) === JSON.stringify(own.stepFiles ?? {}) ? undefined : stepFiles;
 }

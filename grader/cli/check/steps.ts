@@ -6,6 +6,7 @@ import { checkSteps } from "#authoring/steps/check-steps.ts";
 import {
   countStepLines,
   deriveOrder,
+  deriveStepFiles,
   describeStepFix,
   lintSteps,
   readLessons,
@@ -82,7 +83,9 @@ async function checkLesson(check: ChapterCheck, grader: Grader, lesson: SteppedL
   }
   // The order of a lesson that has mistakes would be wrong too.
   const order = check.problemCount === problemCount && deriveOrder(lesson);
-  if (order) check.sync(deriveRubric(projectRoot, rubric.chapter, part, order));
+  if (order) check.sync(deriveRubric(projectRoot, rubric.chapter, part, "order", order));
+  const stepFiles = check.problemCount === problemCount && deriveStepFiles(lesson);
+  if (stepFiles) check.sync(deriveRubric(projectRoot, rubric.chapter, part, "stepFiles", stepFiles));
   if (requoted.size === 0) return;
   const snapshots = readStepSnapshots(projectRoot, rubric, part).map(({ files, quotation }, step) => ({
     files,

@@ -24,6 +24,8 @@ export interface PartRubric {
    * default, that is their order in `file` and then in `also`.
    */
   readonly order?: readonly string[];
+  /** The files that a step changes, by its number, unless that is just `file`. `npm run check` derives them from the steps. */
+  readonly stepFiles?: { readonly [step: number]: readonly string[] };
   /** The part's functions, such as "Router.onTimer", in which the solution also does a later part's work. `compare` withholds them. */
   readonly spoilers?: readonly string[];
   /** The part's calls of `todo` in the original stubs, in teaching order. `loadRubricWithTodos` adds them. */

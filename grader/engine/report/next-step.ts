@@ -5,7 +5,7 @@ import { wrap, wrapHanging } from "#support/wrap.ts";
 import { findPartPage } from "../course/chapter-text.ts";
 import { getChapterNumber, type PathReading } from "../course/learning-path.ts";
 import { chapterPath, chaptersRoot, exercisePath } from "../course/paths.ts";
-import { getStepNumber, listPartFiles, listStepHeadings } from "../course/rubric.ts";
+import { getStepNumber, listPartFiles, listStepHeadings, type PartRubric } from "../course/rubric.ts";
 import { slugifyHeading } from "../course/slugify-heading.ts";
 import type { LearnerProgress } from "../progress/learner-progress.ts";
 import { findBlockingPart } from "../runner/layer-findings.ts";
@@ -154,10 +154,6 @@ function formatLessonLink(slug: string, part: PartVerdict): string[] {
 
 function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: TerminalContext): string {
   const { rubric, status } = part;
-  const rule = findPrimaryFailure(part)?.outcome.anomaly?.rule.id ?? "";
-  const [first = rubric.file, ...others] = rubric.filesByRule?.[rule] ?? listPartFiles(rubric);
-  const files = [displayPath(join(context.folder, first)), ...others];
-  const file = files.join(" or ");
   if (status === "error") return `report to the course's authors that ${rubric.part} could not be graded.`;
   const blocking = findBlockingPart(part);
   if (blocking)
@@ -176,7 +172,7 @@ function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: Termi
   const warning = verdict.warnings?.find((found) => listPartFiles(rubric).includes(basename(found.file)));
   const step = warning
     ? `start with the warning about ${warning.file}:${warning.line}`
-    : describeFix(verdict, part, file, context);
+    : describeFix(verdict, part, context);
   return `${step}${hasHint ? `, or get a hint: npm run hint ${rubric.part}` : "."}`;
 }
 
@@ -191,18 +187,18 @@ function describeUnwritten({ rubric, progress, tests }: PartVerdict): string {
  * Says where to look for the bug. It names a line to fix only if a change there was confirmed on the part's tests.
  * A type error may be harmless, so it leads only if it is on the line where the run failed, or nothing else is known.
  */
-function describeFix(
-  verdict: ChapterVerdict,
-  part: PartVerdict,
-  ownFiles: string,
-  context: TerminalContext,
-): string {
-  const { cause, thrownAt: [thrown] = [] } = findPrimaryFailure(part)?.outcome ?? {};
-  const { part: name } = part.rubric;
+function describeFix(verdict: ChapterVerdict, part: PartVerdict, context: TerminalContext): string {
+  const { anomaly, cause, thrownAt: [thrown] = [] } = findPrimaryFailure(part)?.outcome ?? {};
+  const { part: name, filesByRule } = part.rubric;
   const step = getStepNumber(findCurrentStep(part)?.heading ?? "");
+  const stepFiles = listStepFiles(part.rubric, step);
+  const formatFiles = (preposition: string, [first, ...others]: readonly string[], conjunction: string) =>
+    first === undefined
+      ? ""
+      : preposition + [displayPath(join(context.folder, first)), ...others].join(conjunction);
   // Whoever has passed several steps at once has probably written this one too.
   if (step !== undefined && context.getLastPassedSteps?.(name) === step - 2)
-    return `go on to step ${step}, in ${ownFiles}`;
+    return `go on to step ${step}${formatFiles(", in ", stepFiles, " and ")}`;
   const known = cause?.caller ?? cause ?? thrown;
   const location = known && `${displayPath(join(context.folder, known.file))}:${known.line}`;
   if (cause?.isConfirmed) return `fix ${name} at ${location}`;
@@ -212,7 +208,15 @@ function describeFix(
   if (typeError) return `start with the type error at ${typeError}`;
   if (location) return `work back from ${location} to the bug in ${name}`;
   // The first suspect is often only a caller of the faulty code, so its file would mislead.
-  return `fix ${name} in ${ownFiles}`;
+  return `fix ${name}${formatFiles(" in ", filesByRule?.[anomaly?.rule.id ?? ""] ?? stepFiles, " or ")}`;
+}
+
+/** Returns the files that a step changes. Without a step, returns those that any step of the part may have changed. */
+function listStepFiles(rubric: PartRubric, step: number | undefined): readonly string[] {
+  const { file, stepFiles = {} } = rubric;
+  if (step === undefined) return [...new Set([...listPartFiles(rubric), ...Object.values(stepFiles).flat()])];
+  // An instructor's own lesson may not have the code of its steps.
+  return stepFiles[step] ?? (rubric.stepFiles ? [file] : listPartFiles(rubric));
 }
 
 /** Points to the chapter's next part, for a verdict that has no path to follow. */

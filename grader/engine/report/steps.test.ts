@@ -124,6 +124,20 @@ test("a verdict says which steps have passed or broken since the last run", () =
   expect(format(3)).toContain("Step 3 passed last time, but no longer does.");
 });
 
+test("Next names the files that the step changes, and none for a step without code", () => {
+  const rubric = { ...withoutSteps, headings, stepFiles: { 2: ["carry.ts"], 3: [] } };
+  const findNext = (test: string, before?: number) => {
+    const verdict = scoreChapter(chapter, [grade({ [test]: violated }, rubric).part], []);
+    return formatNextStep([verdict], () => ({ ...context, getLastPassedSteps: () => before }))
+      .split("\n")
+      .at(-1);
+  };
+  expect(findNext("digits")).toBe("Next: fix 90.1 in exercises/90-counter/add.ts.");
+  expect(findNext("carries")).toBe("Next: fix 90.1 in exercises/90-counter/carry.ts.");
+  expect(findNext("carries", 0)).toBe("Next: go on to step 2, in exercises/90-counter/carry.ts.");
+  expect(findNext("signs")).toBe("Next: fix 90.1.");
+});
+
 test("a syntax error leaves the count of passed steps alone", () => {
   const digits = explainError({
     name: "ModuleLoadError",

@@ -61,6 +61,7 @@ export default rubric({
       stretch: true,
       teaches: ["retryBudget", "usefulWork"],
       file: "budgeted-client.ts",
+      stepFiles: { "3": ["shedding-server.ts"] },
       also: ["shedding-server.ts"],
       order: [
         "BudgetedClient.#onCall",

@@ -58,6 +58,7 @@ export default rubric({
       points: 32,
       effort: { minutes: 300, difficulty: "hard" },
       file: "server.ts",
+      stepFiles: { "9": ["controller.ts"], "10": ["controller.ts"], "11": ["controller.ts"] },
       also: ["controller.ts"],
       order: [
         "Server.onStart",

@@ -26,6 +26,7 @@ export default rubric({
       points: 26,
       effort: { minutes: 105, difficulty: "medium" },
       file: "rows.ts",
+      stepFiles: { "2": ["router.ts"], "3": ["router.ts"] },
       teaches: ["pushdown"],
       also: ["router.ts"],
     },

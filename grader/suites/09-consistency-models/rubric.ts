@@ -35,6 +35,7 @@ export default rubric({
       points: 30,
       effort: { minutes: 120, difficulty: "hard" },
       file: "replica.ts",
+      stepFiles: { "4": [] },
     },
     {
       part: "09.4",

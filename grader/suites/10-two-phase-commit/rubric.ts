@@ -48,6 +48,7 @@ export default rubric({
       points: 18,
       effort: { minutes: 40, difficulty: "medium" },
       file: "participant.ts",
+      stepFiles: { "2": ["coordinator.ts"] },
       ignoredSettings: ["cooperativeTermination"],
       also: ["coordinator.ts"],
     },

@@ -40,6 +40,7 @@ export default rubric({
       points: 20,
       effort: { minutes: 60, difficulty: "medium" },
       file: "sessions.ts",
+      stepFiles: { "1": ["sessions.ts", "store.ts"], "3": ["sessions.ts", "store.ts"] },
       also: ["store.ts"],
     },
     {
@@ -56,6 +57,7 @@ export default rubric({
       points: 20,
       effort: { minutes: 105, difficulty: "medium" },
       file: "server.ts",
+      stepFiles: { "1": ["store.ts"], "3": ["server.ts", "store.ts"], "4": ["store.ts"] },
       also: ["store.ts"],
       order: ["KeyValueStore.changesFrom", "Server.#onWatch", "Server.#onTtlElapsed", "KeyValueStore.apply"],
     },
@@ -83,6 +85,12 @@ export default rubric({
       effort: { minutes: 180, difficulty: "hard" },
       stretch: true,
       file: "fenced-store.ts",
+      stepFiles: {
+        "3": ["lock-service.ts"],
+        "4": ["lock-worker.ts"],
+        "5": ["lock-worker.ts"],
+        "6": ["lock-worker.ts"],
+      },
       also: ["lock-service.ts", "lock-worker.ts"],
     },
     {

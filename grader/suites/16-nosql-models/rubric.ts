@@ -66,6 +66,7 @@ export default rubric({
       points: 16,
       effort: { minutes: 105, difficulty: "hard" },
       file: "compaction.ts",
+      stepFiles: { "2": ["compaction.ts", "store.ts"], "3": ["bloom-filter.ts", "store.ts"] },
       also: ["bloom-filter.ts", "store.ts"],
       teaches: ["writeAmplification", "readAmplification"],
     },

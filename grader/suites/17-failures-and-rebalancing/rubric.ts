@@ -42,6 +42,7 @@ export default rubric({
       effort: { minutes: 120, difficulty: "hard" },
       teaches: ["boundedGossip"],
       file: "membership-list.ts",
+      stepFiles: { "4": ["member.ts"], "5": [] },
       also: ["member.ts"],
     },
     {
@@ -66,6 +67,7 @@ export default rubric({
       effort: { minutes: 60, difficulty: "medium" },
       stretch: true,
       file: "member.ts",
+      stepFiles: { "2": [] },
     },
     {
       part: "17.8",

@@ -39,6 +39,7 @@ export default rubric({
       points: 18,
       effort: { minutes: 75, difficulty: "hard" },
       file: "gateway.ts",
+      stepFiles: { "2": [] },
       also: ["rpc.ts"],
     },
     {
