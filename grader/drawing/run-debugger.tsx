@@ -87,6 +87,10 @@ function RunPanes(props: RunDebuggerProps) {
         view={view}
         events={events}
         onSelect={onSelect}
+        // The arrow keys move the selection only while the list has the focus.
+        onToggled={() =>
+          root.current?.querySelector<HTMLElement>(".diagram-rows")?.focus({ preventScroll: true })
+        }
         isWholeInView={events.length * oneLineHeight <= maxHeight}
       />
       <SpaceTimeDiagram
@@ -96,6 +100,7 @@ function RunPanes(props: RunDebuggerProps) {
         writer={writer}
         lineLength={lineLength}
         maxHeight={maxHeight}
+        filter={`${view.showsAll} ${view.query}`}
         current={current}
         server={server}
         onSelect={onSelect}
@@ -254,18 +259,24 @@ interface OverviewProps {
   /** Whether every event fits on the screen, so that the faults need no list. */
   readonly isWholeInView: boolean;
   onSelect(event: number): void;
+  /** Called after the reader has switched between the key events and all of them. */
+  onToggled(): void;
 }
 
 /** Says which of a run's events are shown, and names its faults. */
-function Overview({ view, events, isWholeInView, onSelect }: OverviewProps) {
+function Overview({ view, events, isWholeInView, onSelect, onToggled }: OverviewProps) {
   const { hasGaps, matches, showsAll, setShowsAll } = view;
   const total = pluralize(events.filter(({ mark }) => mark !== "violation").length, "event");
+  const toggle = () => {
+    setShowsAll(!showsAll);
+    onToggled();
+  };
   const omittedCount = (events[0]?.number ?? 1) - 1;
   return (
     <div class="run-overview">
       <span role="status">{matches && `${matches.size} of ${total}`}</span>
       {hasGaps && !matches && (
-        <button type="button" class="run-link" onClick={() => setShowsAll(!showsAll)}>
+        <button type="button" class="run-link" onClick={toggle}>
           {showsAll ? "Show key events" : `Show all ${total}`}
         </button>
       )}

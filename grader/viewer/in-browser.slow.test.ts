@@ -163,6 +163,29 @@ describeInBrowser("the trace viewer in a browser", () => {
     await page.close();
   });
 
+  test("keeps the selected row in view, and the arrow keys working, after Show all and after a search", async () => {
+    const page = await openSample("done-twice", { viewport: { width: 1280, height: 720 } });
+    const isInView = (row: Element) => {
+      const { x, y, height } = row.getBoundingClientRect();
+      return row.contains(document.elementFromPoint(x + 5, y + height / 2));
+    };
+    const expectUpToWork = async () => {
+      await expect.poll(() => selectedRow(page).evaluate(isInView)).toBe(true);
+      const id = await selectedRow(page).getAttribute("id");
+      await page.keyboard.press("ArrowUp");
+      await expect.poll(() => selectedRow(page).getAttribute("id")).not.toBe(id);
+    };
+    await page.getByRole("button", { name: /^Show all/ }).click();
+    await page.getByRole("button", { name: "Show key events" }).waitFor();
+    await expectUpToWork();
+    await page.getByRole("searchbox").fill("#1");
+    await page.getByText(/^1 of \d+ events/).waitFor();
+    await page.getByRole("searchbox").fill("");
+    await page.getByRole("button", { name: "Show key events" }).waitFor();
+    await expectUpToWork();
+    await page.close();
+  });
+
   test("renders hostile strings as plain text", async () => {
     const controlCharacter = /[\p{Cc}\p{Bidi_C}\p{Zl}\p{Zp}]/u;
     const page = await open(buildHostileData());

@@ -255,7 +255,10 @@ export type RowKind =
 
 /** The meaning of a row's note. Notes are for people, so code reads this instead. */
 export interface RowDetail {
-  readonly reason: LossReason | FaultReason;
+  /** A fault that a test scripts has none. */
+  readonly reason?: LossReason | FaultReason;
+  /** Set if a fault's note says only what happens to the row's actor, as in "is paused for 50 ms". */
+  readonly lacksSubject?: true;
   /** Describes a fault as a clause of its own, and leaves out the length of a fault window. */
   readonly summary?: string;
 }

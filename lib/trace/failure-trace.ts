@@ -251,7 +251,7 @@ function describeFaultLines(lines: readonly EventLine[], faults: readonly FaultD
     const fault = byRow.get(number);
     if (fault) return [{ ...line, who: "", what: `✗ ${fault.text}` }];
     // The later windows of a partition are part of its first line, and the end of the fault phase is no fault.
-    const isScripted = detail === undefined || (detail.reason === "jump" && faults.length === 0);
+    const isScripted = detail?.reason === undefined || (detail.reason === "jump" && faults.length === 0);
     return isScripted ? [line] : [];
   });
 }

@@ -100,7 +100,7 @@ describeBook("the editor's feedback", () => {
       await chooseFromMenu(page, "All tests");
       const item = page.locator(".checklist li", { hasText: "no term has two leaders" });
       await item.waitFor({ state: "attached" });
-      await expect.poll(() => item.locator(".status-mark.failed").count()).toBe(0);
+      await item.locator(".status-mark.deferred").waitFor({ state: "attached" });
       await page.locator(".step-group > summary", { hasText: "The whole part" }).click();
       await item.getByRole("button").click();
       await page
@@ -406,6 +406,9 @@ describeBook("the editor's feedback", () => {
     await expect.poll(() => page.locator(".row-number").allInnerTexts()).toEqual([..."123456", ""]);
     await expect.poll(() => listViolations(page)).toEqual([]);
     await page.keyboard.press("ArrowDown");
+    await page.locator(".handler-summary", { hasText: "s1 restarts" }).waitFor();
+    // The reader's place survives a look at the hints.
+    for (const name of [/^Hint$/, "See the run"]) await getButton(name).click();
     await page.locator(".handler-summary", { hasText: "s1 restarts" }).waitFor();
     await page.locator("#event-1", { hasText: "amount 5" }).click();
     await page.locator(".handler-summary", { hasText: "s1 receives Add" }).waitFor();

@@ -2,6 +2,7 @@
 
 import { joinWords, pluralize } from "#lib/text";
 import type { Recording } from "#lib/trace";
+import { formatFaultNote } from "../fault-note.ts";
 import { shorten, summarize, summarizeMessage } from "../summarize.ts";
 import type { ReplayedEvent } from "./actor-states.ts";
 
@@ -124,7 +125,7 @@ function describeTurningPoint(event: ReplayedEvent, { failure }: Recording): str
     case "fault":
       // The simulator announces the end of the fault phase even if there were no faults.
       if (event.reason === "noFaults" || event.reason === "faultsEnd") return undefined;
-      return `{fault:Fault:} ${toSentence(note.includes(actor) ? note : `${actor} ${note}`)}`;
+      return `{fault:Fault:} ${toSentence(formatFaultNote(event))}`;
     case "violation": {
       const { anomalyName, caption } = failure ?? {};
       const text = caption === "" ? "" : ` ${toSentence(caption ?? keepFirstSentences(note))}`;

@@ -23,6 +23,8 @@ interface SpaceTimeDiagramProps {
   readonly lineLength: number;
   /** The height that the rows can take, in pixels. The selected row is brought back into view when it changes. */
   readonly maxHeight: number;
+  /** Identifies the choice of rows, such as a search. When it changes, the selected row stays where it is on the screen. */
+  readonly filter?: string;
   /** What goes beside the headings, above the words of the rows. */
   readonly children?: ComponentChildren;
   /** The number of the selected event. */
@@ -43,7 +45,7 @@ const scrollStep = 400;
 export function SpaceTimeDiagram(props: SpaceTimeDiagramProps) {
   const { run, rows, layout, current, renderedHeight = 2400 } = props;
   const selectedRow = rows.find(({ isGap, events }) => !isGap && events[0].number === current);
-  const { box, scrollTop, onScroll } = useScrollToRow(selectedRow, props.maxHeight);
+  const { box, scrollTop, onScroll } = useScrollToRow(selectedRow, props.maxHeight, props.filter);
   const height = getBottom(rows.at(-1));
   const top = Math.max(0, Math.min(scrollTop - scrollStep, height - renderedHeight));
   const bottom = top + renderedHeight;
@@ -91,11 +93,17 @@ export function SpaceTimeDiagram(props: SpaceTimeDiagramProps) {
 }
 
 /** Scrolls a box to a row whenever that changes. At first, it shows as much as it can of what follows the row. */
-function useScrollToRow(row: DiagramRow | undefined, height: number) {
+function useScrollToRow(row: DiagramRow | undefined, height: number, filter: string | undefined) {
   const box = useRef<HTMLDivElement>(null);
   const [scrollTop, setScrollTop] = useState(0);
   const onScroll = () => setScrollTop(scrollStep * Math.floor((box.current?.scrollTop ?? 0) / scrollStep));
   const opening = useRef(row?.events[0]);
+  const rendered = useRef(row);
+  // This is measured before the rows change, since the browser scrolls a box whose content has shrunk.
+  const isSameEvent = row !== undefined && row.events[0] === rendered.current?.events[0];
+  const shift = isSameEvent ? row.top - (rendered.current?.top ?? 0) : 0;
+  const steadyTop = (box.current?.scrollTop ?? 0) + shift;
+  rendered.current = row;
   useLayoutEffect(() => {
     const element = box.current;
     if (!element || !row) return;
@@ -103,9 +111,9 @@ function useScrollToRow(row: DiagramRow | undefined, height: number) {
     const latest = row.top - (opening.current ? 2 : 1) * row.height;
     const earliest = getBottom(row) + row.height - element.clientHeight;
     // This doesn't use scrollIntoView, which would scroll the page as well.
-    element.scrollTop = opening.current ? latest : Math.min(Math.max(element.scrollTop, earliest), latest);
+    element.scrollTop = opening.current ? latest : Math.min(Math.max(steadyTop, earliest), latest);
     onScroll();
-  }, [row?.events[0], row?.height, height]);
+  }, [row?.events[0], row?.height, height, filter]);
   return { box, scrollTop, onScroll };
 }
 

@@ -2,6 +2,7 @@
 
 import { useMemo } from "preact/hooks";
 import { joinWords } from "#lib/text";
+import { formatFaultNote } from "../fault-note.ts";
 import { toVisibleText } from "../visible-text.ts";
 import { type DiagramEvent, isFault } from "./diagram-events.ts";
 import { nameMessage } from "./row-text.ts";
@@ -100,9 +101,9 @@ function describeFault(event: DiagramEvent): string | undefined {
   const { mark, arrow, source, delayMs, faultText } = event;
   if (mark === "crash") return `${source.actor} crashes`;
   if (!arrow) {
-    const { actor, note = "", reason } = source;
+    const { reason } = source;
     if (faultText !== undefined || (reason !== undefined && reason !== "jump")) return faultText;
-    return note.includes(actor) ? note : `${actor} ${note}`;
+    return formatFaultNote(source);
   }
   const subject = `${nameMessage(event)} to ${arrow.to}`;
   if (mark === "duplicate") return `${subject} is duplicated`;

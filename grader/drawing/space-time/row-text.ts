@@ -10,6 +10,7 @@ import {
   type Recording,
   readOwn,
 } from "#lib/trace";
+import { formatFaultNote } from "../fault-note.ts";
 import { isAbout, listDataSubjects } from "../subjects.ts";
 import { rankName, shorten, summarize } from "../summarize.ts";
 import type { DiagramEvent } from "./diagram-events.ts";
@@ -129,12 +130,12 @@ export class RowWriter {
     return title.length + note.length + 2 > lineLength;
   }
 
-  #nameEvent({ mark, source: { actor, note = "" }, faultText }: DiagramEvent): string {
+  #nameEvent({ mark, source, faultText }: DiagramEvent): string {
+    const { actor } = source;
     if (mark === "crash") return `${actor} crashes`;
     if (mark === "restart") return `${actor} restarts`;
     if (mark === "violation") return this.#recording.failure?.anomalyName ?? "The test fails";
-    // The nemesis words a fault as a whole sentence, and a test as what happens to the actor.
-    return faultText ?? (note.includes(actor) ? note : `${actor} ${note}`);
+    return faultText ?? formatFaultNote(source);
   }
 
   /** Takes whole fields, the most telling first, for as long as they fit. */

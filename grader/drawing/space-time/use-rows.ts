@@ -28,15 +28,27 @@ interface RowOptions {
   readonly longEvents: ReadonlySet<DiagramEvent>;
 }
 
+/** What the reader has chosen to see of a run. */
+interface RowChoice {
+  readonly query: string;
+  readonly showsAll: boolean;
+  readonly revealed: Set<number>;
+}
+
+/** The latest choice for each run, which outlives the diagram while the reader looks at something else. */
+const choices = new WeakMap<readonly DiagramEvent[], RowChoice>();
+
 /** Provides the rows: the key events at first, and then whatever the reader expands, visits or searches for. */
 export function useRows(events: readonly DiagramEvent[], options: RowOptions) {
   const { keyEvents, current, maxHeight, isNarrow, longEvents } = options;
   const opening = useMemo(() => chooseOpeningEvents(events, keyEvents, current), [events, keyEvents]);
-  const [query, setQuery] = useState("");
-  const [showsAll, setShowsAll] = useState(false);
+  const [query, setQuery] = useState(choices.get(events)?.query ?? "");
+  const [showsAll, setShowsAll] = useState(choices.get(events)?.showsAll ?? false);
   const [expandCount, setExpandCount] = useState(0);
   // An event stays once it has been visited, so that the rows don't move back and forth under the reader.
-  const revealed = useMemo(() => new Set<number>(), [events, query, showsAll]);
+  const last = choices.get(events);
+  const revealed = last?.query === query && last.showsAll === showsAll ? last.revealed : new Set<number>();
+  choices.set(events, { query, showsAll, revealed });
   const matches = useMemo(() => searchEvents(events, query), [events, query]);
   const isShown = ({ number }: Pick<DiagramEvent, "number">) =>
     revealed.has(number) || (matches ? matches.has(number) : showsAll || opening.has(number));

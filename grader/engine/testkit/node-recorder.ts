@@ -70,16 +70,10 @@ export class NodeRecorder {
 
   /** Records a fault that affects the node. */
   addFault(note: string, detail?: RowDetail): void {
-    this.#eventRow = this.#trace.add(
-      "fault",
-      this.#getNowMs(),
-      this.#self,
-      -1,
-      undefined,
-      undefined,
-      note,
-      detail,
-    );
+    this.#eventRow = this.#trace.add("fault", this.#getNowMs(), this.#self, -1, undefined, undefined, note, {
+      ...detail,
+      lacksSubject: true,
+    });
   }
 
   /** Records something that happened out of the node's sight. */

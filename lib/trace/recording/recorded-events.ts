@@ -55,6 +55,7 @@ class EventList {
       payload: send ? undefined : payload,
       note,
       reason: detail?.reason,
+      lacksSubject: detail?.lacksSubject,
       source,
       interrupted,
       printed: rest.printed,

@@ -87,6 +87,8 @@ export interface RecordedEvent {
   readonly note?: string;
   /** Why a message was lost, or what a fault announces. A fault that a scenario scripts has none. */
   readonly reason?: RowDetail["reason"];
+  /** Set if a fault's note says only what happens to the actor, without naming it. */
+  readonly lacksSubject?: RowDetail["lacksSubject"];
   /** The virtual time at which a timer that was set will fire, in ms. */
   readonly dueMs?: number;
   /** The one-way links that are cut or healed. */

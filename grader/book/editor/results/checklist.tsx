@@ -146,11 +146,12 @@ function ChecklistItem(props: WorkbenchModel & { title: string }) {
     : liveStatus === "failed" && listSteps(part).length > 0;
   // The part may have passed in the terminal, or in another tab.
   const savedStatus = !verdict && !progress && hasFullMarks(part.part) ? "passed" : undefined;
+  const deferredStatus = result && hasFailed(result) && !isSkipped ? "deferred" : "";
   const status =
     liveStatus === "running"
       ? liveStatus
       : isDeferred && !(result && result === test)
-        ? ""
+        ? deferredStatus
         : isSkipped
           ? "not-run"
           : (liveStatus ?? savedStatus);
@@ -236,6 +237,7 @@ const statusLabels: { readonly [status: string]: string } = {
   passed: "Passed:",
   changed: "Grade again to confirm:",
   failed: "Failed:",
+  deferred: "Fails so far:",
   error: "Couldn't be graded:",
   "in-progress": "In progress:",
   running: "Running:",
@@ -255,7 +257,7 @@ function StatusMark(props: { status: string; isInDoubt: boolean }) {
       {status === "in-progress" && <path d="M0-10A10 10 0 0 0 0 10z" />}
       {status === "changed" && <path d="M-3-2.5A3 3 0 1 1 0 .5V2M0 5v.1" />}
       {status === "passed" && <path d="M-4.5 0-1.5 3.5 4.5-3.5" />}
-      {(status === "failed" || status === "error") && <path d="M-3.5-3.5 3.5 3.5M3.5-3.5-3.5 3.5" />}
+      {["failed", "error", "deferred"].includes(status) && <path d="M-3.5-3.5 3.5 3.5M3.5-3.5-3.5 3.5" />}
     </svg>
   );
 }

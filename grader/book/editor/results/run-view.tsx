@@ -51,15 +51,26 @@ export function useScene(slug: string): { readonly scene: Scene | undefined } | 
   return loaded;
 }
 
+/** The event that each run opened on, and the one that is selected, for a reader who comes back from a hint or a takeover. */
+const places = new WeakMap<
+  RunViewerData["recording"],
+  { readonly opening: number; readonly selected: number }
+>();
+
 /** Steps through a failing run, and reports each event to the editor. */
 export function RunView({ run, texts, link, cause, event, replacedLayers }: RunViewProps) {
   const { recording, keyEvents } = run;
   const loaded = useScene(link.workspace.slug);
   const { events } = readDiagramRun(recording);
   const opening = useMemo(() => event ?? chooseOpeningEvent(run), [run]);
+  const start = useMemo(() => {
+    const place = places.get(recording);
+    return place?.opening === opening ? place.selected : opening;
+  }, [opening]);
   const [{ selected, focus }, setPlace] = useState<{ selected: number; focus?: CodeFocus | undefined }>({
-    selected: opening,
+    selected: start,
   });
+  places.set(recording, { opening, selected });
   const onSelect: SelectEvent = (number, target) =>
     setPlace((old) => (old.selected === number && !target ? old : { selected: number, focus: target }));
   const findEvent = (wanted: number) => events.find(({ number }) => number === wanted);
@@ -67,7 +78,7 @@ export function RunView({ run, texts, link, cause, event, replacedLayers }: RunV
     findEvent(selected) ?? findEvent(opening) ?? events.at(-1) ?? {};
   const isInitial = useRef(true);
   // The diagnosis may find the cause while the reader is already looking at the run.
-  useLayoutEffect(() => onSelect(opening), [opening]);
+  useLayoutEffect(() => onSelect(start), [opening]);
   useLayoutEffect(() => {
     isInitial.current &&= current === opening && !focus;
     link.onKeyframe({ recording, focus, mainEvent, texts, cause, isInitial: isInitial.current });

@@ -81,7 +81,7 @@ export function createLogCluster(setting: ScenarioContext, options: LogClusterOp
       react = options.injectFaults?.(sim, (broker) => {
         if (lost) return;
         lost = broker;
-        sim.note(broker, "is lost for good, along with its disk");
+        sim.note(broker, "is lost for good, along with its disk", { lacksSubject: true });
         sim.destroy(broker);
       });
     },
@@ -105,7 +105,7 @@ export function scheduleBlock(
   endMs: number,
 ): void {
   sim.at(startMs, () => {
-    sim.note(from, `can't reach ${to} for ${endMs - startMs} ms`);
+    sim.note(from, `can't reach ${to} for ${endMs - startMs} ms`, { lacksSubject: true });
     sim.blockLink(from, to);
   });
   sim.at(endMs, () => sim.unblockLink(from, to));
@@ -120,7 +120,7 @@ export function scheduleDelay(
   endMs: number,
 ): void {
   sim.at(startMs, () => {
-    sim.note(to, `receives messages ${delayMs} ms late, until ${endMs} ms`);
+    sim.note(to, `receives messages ${delayMs} ms late, until ${endMs} ms`, { lacksSubject: true });
     sim.slowDown(to, delayMs);
   });
   sim.at(endMs, () => sim.slowDown(to, 0));

@@ -41,7 +41,7 @@ function createPartitionScenario(name: string, syncFollowers: number): Scenario<
           if (!isPartitioned && event.kind === "message") {
             isPartitioned = true;
             changeLinks(sim, "blockLink");
-            sim.note("n1", "partitioned from all other nodes");
+            sim.note("n1", "partitioned from all other nodes", { lacksSubject: true });
             sim.at(3_000, () => {
               changeLinks(sim, "unblockLink");
               sim.note("n1", "the partition heals");

@@ -162,11 +162,11 @@ export const obituary: Scenario<MemberExports> = buildFalsePositive({
   ids: nodeNames(5),
   holdMs: 100,
   begin(sim) {
-    sim.note("n3", "pauses");
+    sim.note("n3", "pauses", { lacksSubject: true });
     sim.pause("n3");
   },
   end(sim) {
-    sim.note("n3", "resumes");
+    sim.note("n3", "resumes", { lacksSubject: true });
     sim.resume("n3");
   },
   isBetween: (id, other) => isN3(other) && !isN3(id),
