@@ -59,8 +59,8 @@ export function listMissingEvidence({ message, excerpt, events }: PrintedFailure
 const nonClaims = [
   // The name of the anomaly, such as "Late Commit".
   /^[^:.]{1,40}: /,
-  // The summary of a directed run, whose purpose is to stand in for the omitted events.
-  /\bIn this run, .*/s,
+  // The plan of a directed run, and a summary whose purpose is to stand in for the omitted events.
+  /\b(The test's plan|In this run), .*/s,
   /\bexpected\b.*?(?=, got\b|, but\b|\. |$)/gis,
   /(?<=\bnever sent (\w+ ){0,2})an? \w+/g,
   /\bno \w+ has \w+ \w+/g,

@@ -227,7 +227,7 @@ test("a timer doesn't fire because a crash has skipped its cancellation", () => 
 
 test("a failure ends with the workload's description and the crash", () => {
   expect(() => sweepModel(() => createPairStore("both reply", ""))).toThrow(
-    /In this run, n1 gets a Put; it crashed and restarted, losing its unsynced write of a and b$/,
+    /The test's plan, which may have been cut short: n1 gets a Put; it crashed and restarted, losing its unsynced write of a and b$/,
   );
 });
 

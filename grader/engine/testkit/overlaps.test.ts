@@ -88,7 +88,9 @@ test.each([
   ["query", "more requests reached n1 just after c1's Write"],
   ["timer", "c1's Write reached n1 1 ms before one of its timers was due"],
 ] as const)("a node that answers a %s before its sync loses the write", (design, step) => {
-  expect(() => sweepRegister(design)).toThrow(`Lost write: expected 7, got 0. In this run, ${step}`);
+  expect(() => sweepRegister(design)).toThrow(
+    `Lost write: expected 7, got 0. The test's plan, which may have been cut short: ${step}`,
+  );
 });
 
 test("correct group commit passes the overlaps", () => {

@@ -264,13 +264,16 @@ describe("Step 6: Retry", () => {
     const n6 = new ReplicaHarness(Replica, { ...baseConfig, timeoutMs: 4 * operationMs }, "n6");
     const id = n6.submit("Put", x, "v1");
     n6.run([], retryMs + slackMs);
+    const readLossEndMs = n6.node.nowMs;
     n6.run(["n2", "n3"], operationMs, "ReplicaRead");
+    const writeLossEndMs = n6.node.nowMs;
     n6.run(["n2", "n3"], operationMs);
     const type = n6.listSent("ReplicaWrite").length > 0 ? "ReplicaWrite" : "ReplicaRead";
+    const lossEndMs = type === "ReplicaRead" ? readLossEndMs : writeLossEndMs;
     assertThat(
       n6.findReply(id)?.outcome === "ok",
       (n6.findReply(id) ? anomalies.prematureTimeout : anomalies.missingRetry).of(x),
-      `the first ${type}s of put ${x} = v1 were lost, and n2 and n3 answer all later ones. ` +
+      `the ${type}s of put ${x} = v1 were lost until ${lossEndMs} ms, after which n2 and n3 were ready to answer. ` +
         `Expected n6 to retry every ${retryMs} ms and succeed, got ${formatReply(n6.findReply(id))}`,
     );
     checkRetries(exercise);

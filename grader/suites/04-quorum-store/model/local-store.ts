@@ -194,7 +194,7 @@ export class LocalStore {
       () => !this.#openWrites.has(open),
       anomalies.missingAck.of(row.key, self),
       () =>
-        `${from} sent ${self} a ReplicaWrite of ${formatEntry(row)}. Expected a ReplicaWriteAck, ` +
+        `${from} sent ${self} a ReplicaWrite of ${formatEntry(row)}. Expected a ReplicaWriteAck with that key and version, ` +
         "got none. A replica acknowledges every write, even a duplicate or an older one",
     );
   }

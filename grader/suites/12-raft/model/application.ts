@@ -271,7 +271,7 @@ export class ApplicationRules {
       () => this.#findNextIndex() > index || state.applied >= index,
       anomalies.unreportedCommit.of(self),
       () =>
-        `${self} has learned that its log is committed through index ${index}. Expected it to report ` +
+        `${self} has received enough to know that its log is committed through index ${index}. Expected it to report ` +
         `that much to its application within 10 ms, but it has applied only through index ${state.applied}`,
     );
   }
