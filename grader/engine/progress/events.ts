@@ -1,6 +1,6 @@
 /* The rules for updating the record, which the terminal, the local server and a hosted book all use. */
 import type { HintedFailure, StepChoice } from "../course/hints.ts";
-import { findLatestPart, type PathChoice } from "../course/learning-path.ts";
+import { findLatestPart, getChapterNumber, type PathChoice } from "../course/learning-path.ts";
 import { omitSkips, type SkippedStep } from "../skip/skipped-steps.ts";
 import { type ProgressRecord, parseProgress, type SavedResult } from "./record.ts";
 import { nextReview } from "./reviews.ts";
@@ -195,17 +195,24 @@ function addResults(
   const worked = summaries.filter((summary) => !isRegrade(summary));
   if (!hasNewerWork(draft, general.latest, timeMs, nowMs))
     general.latest = findLatestPart(worked, (part) => results[part]?.points) ?? general.latest;
+  const isWholeCourse = new Set(graded.map(({ part }) => getChapterNumber(part))).size > 1;
   for (const summary of summaries) {
-    const { part, status, passedSteps, code } = summary;
+    const { part, status, passedSteps, code, isRecheck } = summary;
     const saved = results[part];
     const isRepeat = code && code.fingerprint === saved?.code?.fingerprint && status === saved.status;
     const points = summary.points ?? (isRepeat ? saved.points : undefined);
-    results[part] = { ...summary, points, timeMs: isRegrade(summary) ? saved?.timeMs : timeMs };
+    // Confirming a result that the learner didn't ask about isn't work, and mustn't outrank a later choice of path.
+    const isConfirmation = isRecheck ? status === saved?.status : isWholeCourse && isRepeat;
+    results[part] = {
+      ...summary,
+      points,
+      timeMs: isRegrade(summary) || isConfirmation ? saved?.timeMs : timeMs,
+    };
     if (passedSteps !== undefined || status === "passed")
       patch(places, part, { passedSteps, movedTo: undefined });
     // Code that doesn't load is still in the middle of its edit.
     const hasCountedSteps = passedSteps !== undefined || status === "not-started";
-    const endsEdit = hasCountedSteps && !summary.isRecheck && !isOvertaken(timeMs, places[part], nowMs);
+    const endsEdit = hasCountedSteps && !isRecheck && !isOvertaken(timeMs, places[part], nowMs);
     if (status === "passed" || endsEdit) patch(places, part, { editedStep: undefined });
   }
 }

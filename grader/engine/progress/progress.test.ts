@@ -8,7 +8,7 @@ import { projectRoot, statePath } from "../course/paths.ts";
 import { packWork, unpackWork } from "../course/work-archive.ts";
 import { applyEvents, type LearnerEvent, type PartSummary } from "./events.ts";
 import { convertOldFiles, convertOldProgress, convertOldStorage } from "./old-formats.ts";
-import { findLastFailure, findOpenStep, findResumeStep } from "./part-state.ts";
+import { findLastFailure, findOpenStep, findPlaceOnPath, findResumeStep } from "./part-state.ts";
 import { assertCurrentNumbering, getProgressPath, readProgress, updateProgress } from "./progress-file.ts";
 import { parseProgress } from "./record.ts";
 import { planProgressImport, selectScores } from "./transfer.ts";
@@ -68,6 +68,26 @@ describe("the rules", () => {
     expect(resume(grade(6, { passedSteps: 4, isRecheck: true }))).toBe(2);
     expect(resume(grade(6, { passedSteps: 0 }))).toBe(1);
     expect(resume({ type: "step-passed", part: "01.2", step: 2 })).toBe(5);
+  });
+
+  test("confirming a result doesn't undo a change of path, but editing or grading that part does", () => {
+    const passed = { part: "03.1", status: "passed", points: 5, code } as const;
+    const wholeCourse = (change: Partial<PartSummary>): LearnerEvent => ({
+      type: "graded",
+      timeMs: 3,
+      summaries: [
+        { part: "01.1", status: "not-started" },
+        { ...passed, ...change },
+      ],
+    });
+    const findPlace = (event: LearnerEvent) =>
+      findPlaceOnPath(play(grade(1, passed), { type: "path-chosen", choice: "short", timeMs: 2 }, event), {
+        includes: () => false,
+      });
+    expect(findPlace(wholeCourse({}))).toBeUndefined();
+    expect(findPlace(grade(3, { ...passed, isRecheck: true }))).toBeUndefined();
+    expect(findPlace(wholeCourse({ code: { ...code, fingerprint: 2 } }))).toBe("03.1");
+    expect(findPlace(grade(3, passed))).toBe("03.1");
   });
 
   test("events that arrive late don't replace newer work", () => {
