@@ -9,6 +9,8 @@ import { canErase, print, setStatus } from "./output.ts";
 interface StepVerdictOptions {
   /** The key or the action that stops the later tests, such as "Ctrl+C". */
   readonly stoppedBy: string;
+  /** Why the other tests run, such as "to record your points". */
+  readonly purpose: string;
   /** Saves what a hint or a replay needs. */
   record(verdict: ChapterVerdict): Promise<void>;
   /** Returns the lines that end the verdict, such as the next step. */
@@ -68,6 +70,6 @@ export class StepVerdict {
   }
 
   #formatActivity(progress?: string): string {
-    return `Running the other tests for your points${progress ? ` (${progress})` : ""} … ${this.#options.stoppedBy} skips them.`;
+    return `Running the other tests ${this.#options.purpose}${progress ? ` (${progress})` : ""} … ${this.#options.stoppedBy} skips them.`;
   }
 }

@@ -17,6 +17,8 @@ export interface ProcessWorkerOptions extends Omit<GradeOptions, "parts"> {
   readonly overlay: Overlay;
   /** The seed key of each layer's own chapter, by slug, so that a layer fails here exactly if it fails there. */
   readonly layerSeedKeys?: { readonly [layer: string]: SeedKey } | undefined;
+  /** Called just before the files are read. The recheck and the grading both run that version, whatever is saved later. */
+  readonly onCompile?: (() => void) | undefined;
   /** Awaited before each trial that isn't cached, with the part that it grades. */
   readonly onExperiment?: (part: string) => unknown;
   /** If it is set, a diagnosis may leave its suspects unranked. It receives the request that would rank them. */
@@ -41,12 +43,17 @@ export function createProcessWorkers(grader: Grader, options: ProcessWorkerOptio
     // Whatever needs the result reports the error.
     typeChecking?.catch(() => {});
   };
-  const runTrial = createTrialRunner(grader, options);
+  // The learner may save again at any moment, and the points must be for the same code as the rest of the verdict.
+  const compileOnce = async () => {
+    if (!compiled) options.onCompile?.();
+    compiled ??= await grader.compile(options.chapter, overlay);
+    return compiled;
+  };
+  const runTrial = createTrialRunner(grader, options, compileOnce);
   return {
     async grade(parts, onResults, stepEnds) {
       startTypeCheck();
-      // The learner may save again while reading about a failing step, and the points must be for the same code.
-      compiled ??= await grader.compile(options.chapter, overlay);
+      const compiled = await compileOnce();
       return await grader.grade({ ...options, compiled, typeChecking, parts, onResults, stepEnds });
     },
     runTrial(trial) {
@@ -64,7 +71,11 @@ export function createProcessWorkers(grader: Grader, options: ProcessWorkerOptio
 /** The verdicts on layers, by a hash of their inputs. Without them, a grader that has no cache would keep rechecking. */
 const checksByGrader = new WeakMap<Grader, Map<string, PartVerdict>>();
 
-function createTrialRunner(grader: Grader, options: ProcessWorkerOptions): GradingWorkers["runTrial"] {
+function createTrialRunner(
+  grader: Grader,
+  options: ProcessWorkerOptions,
+  compileOnce: () => Promise<CompiledSubmission>,
+): GradingWorkers["runTrial"] {
   const { seed = defaultSeed, runs = defaultRuns, cache, signal } = options;
   const checks = checksByGrader.get(grader) ?? new Map<string, PartVerdict>();
   if (!cache) checksByGrader.set(grader, checks);
@@ -73,7 +84,9 @@ function createTrialRunner(grader: Grader, options: ProcessWorkerOptions): Gradi
     const chapter = layer ?? options.chapter;
     const overlay = layer ? getLayerOverlay(options.overlay, layer) : options.overlay;
     const stack = `${chapter} ${replacedLayers}`;
-    const compiled = submissions.get(stack) ?? (await grader.compile(chapter, overlay, replacedLayers));
+    const compiled =
+      submissions.get(stack) ??
+      (await (layer || replacedLayers ? grader.compile(chapter, overlay, replacedLayers) : compileOnce()));
     submissions.set(stack, compiled);
     const seedKey = round > 0 ? undefined : (options.layerSeedKeys?.[chapter] ?? options.seedKey);
     return { ...selection, chapter, overlay, compiled, seed: seed + round, seedKey, runs, parts: [part] };
