@@ -65,7 +65,8 @@ export function selectColumns(
   list: string,
   selectChapters: (name: string) => string[],
 ): string[] {
-  const columns = list.split(",").flatMap((typed) => {
+  // Reports name an assignment by its chapters, as in "05+08".
+  const columns = list.split(/[,+]/).flatMap((typed) => {
     const name = typed.trim().replace(/^\d[a-z]$/, "0$&");
     const slugs = selectChapters(getChapterSlug(name));
     const all = listChapterColumns(policy, slugs);
