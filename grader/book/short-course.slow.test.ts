@@ -60,6 +60,30 @@ describeInBrowser("the short course", () => {
     await page.context().close();
   });
 
+  test("is where a puzzle's main button leads, and what a page outside it leads back to", async () => {
+    const page = await openCover();
+    await expect
+      .poll(() => page.locator(".hero .pitch, .destination h2").allInnerTexts())
+      .not.toContainEqual(expect.stringContaining("SQL"));
+    await expect.poll(() => page.locator(".book-map").innerText()).not.toMatch(/read repair|snapshots/);
+    await page.goto(`${server.base}01-first-node.html#puzzle-who-left-the-oven-on`);
+    const shown = page.locator("main > .page:not([hidden])");
+    await shown.getByText("You are the network").waitFor();
+    await shown
+      .locator(".is-live .puzzle")
+      .evaluate((puzzle) => puzzle.dispatchEvent(new CustomEvent("show-solution", { detail: Infinity })));
+    await shown.locator(".puzzle-next .button").click();
+    await expect.poll(() => shown.getAttribute("data-part")).toBe("01.4");
+
+    await page.goto(`${server.base}02-why-distribute.html`);
+    await shown
+      .locator(".eyebrow", { hasText: "Optional" })
+      .getByRole("link", { name: "Back to the short course" })
+      .click();
+    await page.waitForURL(/01-first-node/);
+    await page.context().close();
+  });
+
   test("is what Continue leads through, until it says that the course is complete", async () => {
     const page = await openCover();
     const visited = ["01.1"];

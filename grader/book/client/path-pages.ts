@@ -1,7 +1,14 @@
 /* Corrects a document's links and notes, which were rendered for the default path, for the path that the reader follows. */
 
 import type { LearningPath } from "#engine/course/learning-path.ts";
-import { type DocumentOutline, formatChapterNote, PagePath, type PagerLink } from "../pages/page-path.ts";
+import {
+  buildsEverything,
+  type DocumentOutline,
+  formatChapterNote,
+  formatPartialSummary,
+  PagePath,
+  type PagerLink,
+} from "../pages/page-path.ts";
 import { type BookPart, course, readEmbedded } from "./course-path.ts";
 
 /** The cover, the slides and the lists have no outline. */
@@ -19,13 +26,25 @@ export function showPathInPages(path: LearningPath<BookPart>): void {
     const { chapter = "" } = note.dataset;
     setNote(note, formatChapterNote(path, chapter, course[chapter] ?? []));
   }
+  for (const summary of document.querySelectorAll<HTMLElement>("[data-summary]")) {
+    const { chapter = "", summary: whole = "" } = summary.dataset;
+    summary.textContent = formatPartialSummary(path, chapter) ?? whole;
+  }
+  for (const wording of document.querySelectorAll<HTMLElement>("[data-builds]"))
+    wording.hidden = (wording.dataset.builds === "all") !== buildsEverything(path);
   if (!outline) return;
   const pagePath = new PagePath(path, outline);
   const articles = document.querySelectorAll("main > .page");
   for (const [i, page] of outline.pages.entries()) {
     const find = <E extends HTMLElement>(selector: string) => articles[i]?.querySelector<E>(selector);
     const following = outline.pages[i + 1];
-    find(".page-place")?.replaceChildren(pagePath.formatPlace(page));
+    const isOffPath = pagePath.isOffPath(page);
+    const wayBack = Object.assign(document.createElement("a"), {
+      className: "way-back",
+      textContent: `Back to ${path.name}`,
+    });
+    find(".page-place")?.replaceChildren(pagePath.formatPlace(page), ...(isOffPath ? [" · ", wayBack] : []));
+    if (i === 0) find(".page-place")?.parentElement?.toggleAttribute("hidden", !isOffPath);
     setLink(find<HTMLAnchorElement>(".pager .back"), pagePath.findLink(page, -1), "prev");
     setLink(find<HTMLAnchorElement>(".pager .forward"), pagePath.findLink(page, 1), "next");
     if (following) find(".pager .further")?.toggleAttribute("hidden", !pagePath.isOptional(following));

@@ -20,11 +20,11 @@ const invitation = { text: button?.textContent ?? "", href: button?.href ?? "" }
 export function showPath(path: BookPath, isStarted: boolean): void {
   const latest = findPlaceOnPath(readProgress(), path);
   const next = path.findNext(latest);
-  // A reading that the reader has skipped for a later one doesn't hold them back.
-  const readings = path.listReadings(latest);
-  const reading = readings[readings.findLastIndex(hasRead) + 1];
+  const reading = findNextReading(path, latest);
   const current = getChapterNumber((reading ?? next)?.chapter ?? "");
   showPathInPages(path);
+  const wayBack = findWayBack(path, latest);
+  for (const link of selectAll<HTMLAnchorElement>(".way-back")) link.href = wayBack;
   for (const input of selectAll<HTMLInputElement>(".path-choice input")) {
     input.checked = input.value === path.kind;
     if (input.value === "custom") input.parentElement?.toggleAttribute("hidden", !input.checked);
@@ -59,6 +59,21 @@ export function showPath(path: BookPath, isStarted: boolean): void {
       : "All done. Read the summary";
     button.href = `./${path.ending}.html`;
   }
+}
+
+/** A reading that the reader has skipped for a later one doesn't hold them back. */
+function findNextReading(path: BookPath, latest: string | undefined) {
+  const readings = path.listReadings(latest);
+  return readings[readings.findLastIndex(hasRead) + 1];
+}
+
+/** Returns the address at which the path goes on, even if the reader has since worked on something else. */
+function findWayBack(path: BookPath, latest: string | undefined): string {
+  const place = latest !== undefined && path.includes(latest) ? latest : undefined;
+  const reading = findNextReading(path, place);
+  const next = path.findNext(place);
+  if (reading) return getReadingUrl(reading);
+  return next ? getResumeUrl(next) : `./${path.ending ?? "index"}.html`;
 }
 
 /** Returns the address of the step that the reader was on. */

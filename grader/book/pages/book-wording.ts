@@ -5,7 +5,7 @@
  * paragraphs for the book go in a comment that opens with `<!-- in the book:`, and those for GitHub in `<div data-book="">`.
  * The phrase "run `npm run grade 05.2`" is too frequent for that, and becomes
  * a link that grades the part. Likewise, "run `npm run path 12`" becomes a link that chooses the path.
- * Quoted verdicts lose the lines that suggest commands.
+ * A recap links to the book's own quiz. Quoted verdicts lose the lines that suggest commands.
  */
 export function applyBookWording(markdown: string): string {
   return (
@@ -21,6 +21,7 @@ export function applyBookWording(markdown: string): string {
         (_, initial: string, choice: string) =>
           `[${initial === "R" ? "Choose" : "choose"} this path](path:${choice.split(/\s+/).join("+")})`,
       )
+      .replace(/the chapter's quiz: `npm run quiz \d\d`/g, "[the chapter's quiz](#quiz)")
       .replace(/^```text verdict=.*?^```$/gms, (verdict) =>
         verdict
           .replace(/^Next: .*?(?=^```)/ms, "")

@@ -2,18 +2,20 @@ import { type CourseChapter, groupIntoSections } from "./course.ts";
 import { sortPuzzles } from "./course-puzzles.ts";
 import { bookTitle, ChapterNumber, LinkList, renderDocument, ServerIcon } from "./document.tsx";
 import { RawHtml } from "./html.ts";
+import { buildsEverything, formatPartialSummary } from "./page-path.ts";
 import { buildDefaultPath, ChapterNote, PathChoice, PathOffer } from "./path.tsx";
 
-const pitch =
-  "Write replication, sharding, Raft and distributed SQL in TypeScript. " +
-  "A simulator crashes your servers, and shows you the run that breaks your code.";
+const method = "A simulator crashes your servers, and shows you the run that breaks your code.";
+const pitch = `Write replication, sharding, Raft and distributed SQL in TypeScript. ${method}`;
+/** This is for a reader who follows the short course, or any other selection of the parts. */
+const partialPitch = `Write the algorithms of a distributed database in TypeScript. ${method}`;
 
 const roadIntroduction =
-  "Eight times along the way, you run your own code as real processes, and kill them to see what survives. " +
+  "At each stop on your path, you run your own code as real processes, and kill them to see what survives. " +
   "The road fills in as your parts pass.";
 
 const describeMainPath = (count: number) =>
-  `The main path gets there through the core of every chapter, with ${count} parts to write. The short course ends with the store on Raft.`;
+  `The main path goes through the core of every chapter to the SQL database, with ${count} parts to write. The short course ends with the store on Raft.`;
 
 /** Renders the cover. `figure` is the HTML of a puzzle or another live figure, and `road` that of the preface's road. */
 export function renderCover(course: readonly CourseChapter[], figure: string, road: string): string {
@@ -32,6 +34,16 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
         Try the finished database
       </a>
     );
+  const renderWordings = (whole: string, partial: string) => (
+    <>
+      <span data-builds="all" hidden={!buildsEverything(path)}>
+        {whole}
+      </span>
+      <span data-builds="some" hidden={buildsEverything(path)}>
+        {partial}
+      </span>
+    </>
+  );
   const body = (
     <main id="text" tabindex={-1} class="cover">
       <div class="hero">
@@ -40,7 +52,7 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
           <h1>
             <span>Build a database.</span> <span>Watch it break.</span> <span>See exactly why.</span>
           </h1>
-          <p class="pitch">{pitch}</p>
+          <p class="pitch">{renderWordings(pitch, partialPitch)}</p>
           <a id="begin" class="button" href={`./${first?.name}.html${place}`}>
             {start}
           </a>{" "}
@@ -62,7 +74,12 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
       <section class="destination">
         <div>
           <p class="eyebrow">What you build</p>
-          <h2>From one server to a sharded, replicated SQL database</h2>
+          <h2>
+            {renderWordings(
+              "From one server to a sharded, replicated SQL database",
+              "From one server to systems that survive failures",
+            )}
+          </h2>
           <p>{roadIntroduction}</p>
         </div>
         <RawHtml html={road} />
@@ -82,7 +99,13 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
       </footer>
     </main>
   );
-  return renderDocument({ title: bookTitle, description: pitch, name: "index", course, body });
+  return renderDocument({
+    title: bookTitle,
+    description: buildsEverything(path) ? pitch : partialPitch,
+    name: "index",
+    course,
+    body,
+  });
 }
 
 /** Lists the chapters by section, with empty elements in which the browser shows the reader's progress. */
@@ -94,7 +117,9 @@ function BookMap({ course }: { course: readonly CourseChapter[] }) {
       <span class="about">
         <b>{chapter.title}</b>
         <ChapterNote path={path} chapter={chapter} />
-        <small>{chapter.manifest.summary}</small>
+        <small data-chapter={chapter.name} data-summary={chapter.manifest.summary}>
+          {formatPartialSummary(path, chapter.name) ?? chapter.manifest.summary}
+        </small>
         <span class="scores" data-chapter={chapter.name} />
         <small class="read" data-chapter={chapter.name} />
         <small class="quiz-score" data-chapter={chapter.name} />

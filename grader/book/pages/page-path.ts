@@ -7,11 +7,13 @@ import {
   type AnyLearningPath,
   formatPartRange,
   getChapterNumber,
+  type LearningPath,
   listCorePartIds,
   type PathPart,
 } from "#engine/course/learning-path.ts";
 import { shortCourseEnding } from "#engine/course/short-course.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
+import type { CoursePart } from "./course.ts";
 import type { ChapterPage } from "./split-pages.tsx";
 
 /** A page without its text. */
@@ -46,6 +48,23 @@ export function formatChapterNote(path: AnyLearningPath, name: string, parts: re
     : `(${formatPartRange(included)})`;
 }
 
+/** Returns the titles of the parts that a path has in a chapter, if it lacks some of the core, which the chapter's summary describes. */
+export function formatPartialSummary<Part extends CoursePart>(
+  path: LearningPath<Part>,
+  name: string,
+): string | undefined {
+  const chapter = getChapterNumber(name);
+  const included = path.list({ chapter });
+  if (included.length === 0 || listCorePartIds(path.findCore(chapter)).every((part) => path.includes(part)))
+    return undefined;
+  return included.map(({ title }) => title).join("; ");
+}
+
+/** Returns whether a path builds all that the cover describes. */
+export function buildsEverything(path: AnyLearningPath): boolean {
+  return path.kind === "main" || path.kind === "whole";
+}
+
 /** A path's way through the pages of one document. */
 export class PagePath {
   readonly #path: AnyLearningPath;
@@ -76,6 +95,13 @@ export class PagePath {
       : path.skipsReading(this.#chapter, page.title);
   }
 
+  /** Returns whether the path leaves out a page, or its whole chapter. */
+  isOffPath(page: PageOutline): boolean {
+    const { kind, chapters } = this.#path;
+    const isOtherChapter = /^\d\d$/.test(this.#chapter) && !chapters.includes(this.#chapter);
+    return kind !== "whole" && (isOtherChapter || this.isOptional(page));
+  }
+
   /** Returns whether a list of pages marks this one. If all that follows "Going further" is optional, one mark says so. */
   hasOptionalNote(page: PageOutline): boolean {
     const isCovered =
@@ -92,7 +118,7 @@ export class PagePath {
     return [
       isNumbered ? ` · Part ${parts.indexOf(lesson) + 1} of ${parts.length}` : "",
       lesson.part && lesson.isAfterCore ? ` · ${goingFurtherHeading}` : "",
-      this.isOptional(page) ? " · Optional" : "",
+      this.isOffPath(page) ? " · Optional" : "",
     ].join("");
   }
 

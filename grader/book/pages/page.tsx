@@ -104,6 +104,12 @@ function Article({ course, chapter, pages, page, pagePath, html, title }: Articl
           <span class="page-place">{pagePath.formatPlace(page)}</span>
         </p>
       )}
+      {isFirst && chapter.parts.length > 0 && (
+        <p class="eyebrow" hidden={!pagePath.isOffPath(page)}>
+          Chapter {chapter.name.slice(0, 2)}
+          <span class="page-place">{pagePath.formatPlace(page)}</span>
+        </p>
+      )}
       <RawHtml html={html} />
       {isFirst && chapter.parts.length > 0 && (
         <>

@@ -74,6 +74,7 @@ export function PathOffer({ course }: { course: readonly CourseChapter[] }) {
           </span>
         </label>
       ))}
+      <small>Plus puzzles, openings and recaps. Allow more if you are new to this.</small>
     </div>
   );
 }

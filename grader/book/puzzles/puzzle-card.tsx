@@ -307,6 +307,21 @@ function isStuck({ actors, actions, interruptions }: StageView): boolean {
   return !canAct && actions.length === 0 && interruptions.length === 0;
 }
 
+/** Finds where the reader's path goes after a puzzle. The page's own links already follow that path. */
+function findOnwardLink(
+  puzzle: Element | null,
+): { readonly href: string; readonly text: string } | undefined {
+  const page = puzzle?.closest(".page");
+  const link =
+    document.querySelector<HTMLAnchorElement>("#begin") ??
+    page?.querySelector<HTMLAnchorElement>(".way-back, .pager .forward");
+  if (!link) return undefined;
+  return {
+    href: link.href,
+    text: link.matches(".forward") ? `Next: ${link.lastChild?.textContent}` : link.text,
+  };
+}
+
 function Victory({ slug, figure, puzzle, model }: PartProps) {
   const { par, canSwitch, switchSides } = model;
   const { harm, moves } = model.game.position;
@@ -316,6 +331,8 @@ function Victory({ slug, figure, puzzle, model }: PartProps) {
   const isOnCover = document.querySelector("main.cover") !== null;
   const next = findNextPuzzle(figure);
   const ref = useReveal();
+  const [onward, setOnward] = useState<ReturnType<typeof findOnwardLink>>();
+  useLayoutEffect(() => setOnward(findOnwardLink(ref.current)), []);
   return (
     <div class="puzzle-victory" ref={ref}>
       <p class="puzzle-anomaly">
@@ -332,15 +349,20 @@ function Victory({ slug, figure, puzzle, model }: PartProps) {
       </p>
       {!canSwitch && <small>You can't switch sides here, because the model checker has no clocks.</small>}
       <p class="puzzle-next">
-        {next && (
-          <a class="button" href={next.href} title={next.title}>
-            Next puzzle
+        {onward && (
+          <a class="button" href={onward.href}>
+            {onward.text}
           </a>
         )}
         {canSwitch && (
           <button type="button" onClick={switchSides}>
             Switch sides, and repair it
           </button>
+        )}
+        {next && (
+          <a href={next.href} title={next.title}>
+            Next puzzle
+          </a>
         )}
         {isOnCover ? (
           <a href={`./${slug}.html`}>Start chapter {slug.slice(0, 2)}</a>

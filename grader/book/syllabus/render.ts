@@ -89,7 +89,8 @@ function renderPaths(outlines: readonly ChapterOutline[]): string {
   const mainHours = estimatePathHours(outlines.flatMap(({ core }) => core));
   return `[The short course](chapters/preface.md#the-short-course) takes about **${shortHours} hours**, and builds a partitioner,
 a quorum store, vector clocks, two-phase commit and Raft.
-[The main path](chapters/preface.md#the-main-path) takes about **${mainHours} hours**, and goes on to the database.`;
+[The main path](chapters/preface.md#the-main-path) takes about **${mainHours} hours**, and goes on to the database.
+The hours leave out the puzzles, openings and recaps. Allow more if the subject is new to you.`;
 }
 
 /** Renders the size of the short course, and its parts, for the preface. */
@@ -102,7 +103,8 @@ function renderShortCourse(outlines: readonly ChapterOutline[]): string {
       : [];
   });
   const count = sections.filter(({ part }) => part).length;
-  return `The short course has ${count} parts, and takes about ${estimatePathHours(sections)} hours with its readings.
+  return `The short course has ${count} parts, and takes about ${estimatePathHours(sections)} hours with its readings. That leaves out the puzzles, openings and recaps, and
+someone who is new to the subject should allow more.
 
 ${formatTable(["Chapter", "Parts"], rows)}`;
 }
