@@ -55,7 +55,7 @@ test.each([
   collect("emailed", taken("ada"));
   expect(await review(withBob)).toMatchObject({
     points: undefined,
-    problems: [expect.stringContaining("Grade week1 again")],
+    problems: [expect.stringContaining("Grade week1 (intake 1) again")],
   });
 
   collect("week1", taken("ada"), { ...taken("bob"), entry: row.entry });
@@ -88,4 +88,11 @@ test("an entry that could belong to two students gives neither a 0", async () =>
   expect(await review(namesakes)).toMatchObject({ status: "ungraded", points: undefined });
   submit("bob", first, 10, 0);
   expect(await review(namesakes)).toMatchObject({ status: "graded", points: 20 });
+});
+
+test("an entry that was renamed and graded stays settled if its old name matches later", async () => {
+  collect("week1", taken("ada"), unowned("bob@example.edu"));
+  collect("week1", taken("ada"), taken("bob"));
+  submit("bob", first, 10, 0);
+  expect(await review(withBob)).toEqual({ status: "graded", points: 20, warnings: [], problems: [] });
 });

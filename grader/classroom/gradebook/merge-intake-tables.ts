@@ -6,6 +6,7 @@
 import { identifyAgain } from "../intake/identify.ts";
 import type { IntakeRow } from "../intake/types.ts";
 import type { StoredIntake } from "./intake-record.ts";
+import { oldTableSource } from "./old-intakes.ts";
 import { listSubmitters, normalizeName, type Roster, type Submitter } from "./roster.ts";
 
 /** A row of a column's table. */
@@ -53,38 +54,44 @@ function reviewEntry(
   column: string,
 ): ColumnIntakeRow | undefined {
   const { source, number } = intake;
+  const isNamed = source !== oldTableSource;
+  const download = `${isNamed ? source : "its download"} (intake ${number})`;
   const hasEntry = (other: StoredIntake, name: string) => other.rows.some(({ entry }) => entry === name);
   const repeats = laterIntakes.filter((later) => hasEntry(later, row.entry));
+  const wasRenamedOrRemoved = laterIntakes.some(
+    (later) =>
+      (later.source === source || !isNamed) &&
+      intake.rows.every(({ entry, submitter }) => !entry || !submitter || hasEntry(later, entry)),
+  );
   const dropped: Submitter[] = roster.dropped.map((student) => ({
     name: student.login,
     isTeam: false,
     members: [student],
   }));
-  const identity = identifyAgain(row, [...listSubmitters(roster, column), ...dropped]);
-  if ("submitter" in identity) {
-    // These names stay the same when a student resubmits, so in another download, they may be other work.
-    const mayBeOtherWork = row.clues !== undefined && ["folder", "moodle"].includes(identity.platform);
-    const wasRead = repeats.some((later) => later.source === source || !mayBeOtherWork);
-    if (wasRead || dropped.includes(identity.submitter)) return undefined;
-    const { name } = identity.submitter;
-    const detail =
-      `It matches ${name} now, but didn't when ${source} was graded (intake ${number}). ` +
-      `Grade ${source} again, under that name and with the same options.`;
-    return {
-      outcome: "rejected",
-      entry: row.entry,
-      submitter: undefined,
-      details: [detail],
-      possibleOwners: [name],
-    };
+  const identity = identifyAgain(row, source, [...listSubmitters(roster, column), ...dropped]);
+  if (!("submitter" in identity)) {
+    if (!isUnowned(row) || repeats.length > 0 || wasRenamedOrRemoved) return undefined;
+    const details = laterIntakes.length > 0 ? [...row.details, `It is in ${download}.`] : row.details;
+    return { ...row, details, possibleOwners: identity.possibleOwners ?? [] };
   }
-  const wasRenamedOrRemoved = laterIntakes.some(
-    (later) =>
-      later.source === source &&
-      intake.rows.every(({ entry, submitter }) => !entry || !submitter || hasEntry(later, entry)),
-  );
-  if (!isUnowned(row) || repeats.length > 0 || wasRenamedOrRemoved) return undefined;
-  const details =
-    laterIntakes.length > 0 ? [...row.details, `It is in ${source} (intake ${number}).`] : row.details;
-  return { ...row, details, possibleOwners: identity.possibleOwners ?? [] };
+  const { platform, submitter } = identity;
+  // These names stay the same when a student resubmits, so in another download, they may be other work.
+  const mayBeOtherWork = row.clues !== undefined && (platform === "folder" || platform === "moodle");
+  const wasRead = repeats.some((later) => later.source === source || !mayBeOtherWork);
+  // Canvas names each attempt differently, so an entry that its next download lacks may be the only punctual one.
+  if (wasRead || (wasRenamedOrRemoved && platform !== "canvas") || dropped.includes(submitter))
+    return undefined;
+  const details = [
+    `It matches ${submitter.name} now, but didn't when it was collected.`,
+    `Grade ${download} again, under the same name and with the same options.`,
+    // The latest worksheet decides the extensions, and the latest upload whether a rejection stands.
+    ...(laterIntakes.length > 0 ? ["Then grade the later downloads again, oldest first."] : []),
+  ];
+  return {
+    outcome: "rejected",
+    entry: row.entry,
+    submitter: undefined,
+    details,
+    possibleOwners: [submitter.name],
+  };
 }

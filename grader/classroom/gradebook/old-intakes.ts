@@ -14,6 +14,9 @@ import type { PlatformFacts } from "./platform-facts.ts";
 import { normalizeName } from "./roster.ts";
 import { listFolders, readJson } from "./store-files.ts";
 
+/** The source of the intake that has an old release's table. That release didn't record the name of the download. */
+export const oldTableSource = "rejections and the platform's data, stored by an earlier release";
+
 /** A receipt together with its place. */
 interface OldReceipt extends IntakeReceipt {
   readonly column: string;
@@ -57,7 +60,7 @@ export function readOldIntakes(store: string): NewIntake[] {
   const states = groups.map((columns): NewIntake => {
     return {
       time: times.at(-1) ?? new Date(0).toISOString(),
-      source: "rejections and the platform's data, stored by an earlier release",
+      source: oldTableSource,
       columns,
       uploads: toUploads(receipts.filter(({ column }) => columns.includes(column))),
       rows: readTable(store, columns[0] as string),

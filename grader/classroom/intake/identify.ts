@@ -80,13 +80,14 @@ export function collectClues(
   return { kind, exportName, gradescope: listing.gradescope.filter(({ entry }) => entry === name), moodle };
 }
 
-/** Matches an entry of an earlier intake to the present roster. Without clues, it goes by the entry's name. */
+/** Matches an entry of an earlier intake to the present roster. Without clues, it goes by the names of the entry and its `source`. */
 export function identifyAgain(
   { entry: name, clues }: IntakeRow,
+  source: string,
   submitters: readonly Submitter[],
 ): Identification {
   const guessedKind = /\.(ts|html|txt)$/i.test(name) || archiveExtension.test(name) ? "file" : "folder";
-  const { kind = guessedKind, exportName = "", gradescope = [], moodle = [] } = clues ?? {};
+  const { kind = guessedKind, exportName = source, gradescope = [], moodle = [] } = clues ?? {};
   const listing = { prefix: "", entries: [], gradescope };
   return identifyEntry(
     { name, kind },
