@@ -72,7 +72,7 @@ export const sessionQuestion: QuestionTemplate<Exercise> = {
       if (step === "partition") {
         play.sim.blockLink("n1", "n2");
         play.sim.blockLink("n2", "n1");
-        play.sim.note("n2", "is partitioned from n1");
+        play.sim.note("n2", "is partitioned from n1", { lacksSubject: true });
         lastReplicated = value;
       }
       play.advance(50);
