@@ -17,7 +17,7 @@ export interface ProcessWorkerOptions extends Omit<GradeOptions, "parts"> {
   readonly overlay: Overlay;
   /** The seed key of each layer's own chapter, by slug, so that a layer fails here exactly if it fails there. */
   readonly layerSeedKeys?: { readonly [layer: string]: SeedKey } | undefined;
-  /** Called just before the files are read. The recheck and the grading both run that version, whatever is saved later. */
+  /** Called just before the files are first read. A later save reaches only the trials of layers and their substitutes. */
   readonly onCompile?: (() => void) | undefined;
   /** Awaited before each trial that isn't cached, with the part that it grades. */
   readonly onExperiment?: (part: string) => unknown;
@@ -84,6 +84,8 @@ function createTrialRunner(
     const chapter = layer ?? options.chapter;
     const overlay = layer ? getLayerOverlay(options.overlay, layer) : options.overlay;
     const stack = `${chapter} ${replacedLayers}`;
+    // The caller must hear of the code before any version of it runs.
+    if (options.onCompile) await compileOnce();
     const compiled =
       submissions.get(stack) ??
       (await (layer || replacedLayers ? grader.compile(chapter, overlay, replacedLayers) : compileOnce()));

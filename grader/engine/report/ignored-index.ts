@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { displayPath } from "#support/files.ts";
-import { tryParse } from "./ast.ts";
-import { findFile, type Overlay } from "./overlay.ts";
-import { isSafeToParse } from "./parser-trial.ts";
+import { tryParse } from "../compiler/ast.ts";
+import { findFile, type Overlay } from "../compiler/overlay.ts";
+import { isSafeToParse } from "../compiler/parser-trial.ts";
 
 /** Returns a notice if a submission's index.ts has code that never runs. Only its re-exports by name are read. */
 export function findIgnoredIndexCode(overlay: Overlay): string | undefined {
