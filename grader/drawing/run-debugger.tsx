@@ -87,10 +87,6 @@ function RunPanes(props: RunDebuggerProps) {
         view={view}
         events={events}
         onSelect={onSelect}
-        // The arrow keys move the selection only while the list has the focus.
-        onToggled={() =>
-          root.current?.querySelector<HTMLElement>(".diagram-rows")?.focus({ preventScroll: true })
-        }
         isWholeInView={events.length * oneLineHeight <= maxHeight}
       />
       <SpaceTimeDiagram
@@ -259,17 +255,19 @@ interface OverviewProps {
   /** Whether every event fits on the screen, so that the faults need no list. */
   readonly isWholeInView: boolean;
   onSelect(event: number): void;
-  /** Called after the reader has switched between the key events and all of them. */
-  onToggled(): void;
 }
 
 /** Says which of a run's events are shown, and names its faults. */
-function Overview({ view, events, isWholeInView, onSelect, onToggled }: OverviewProps) {
+function Overview({ view, events, isWholeInView, onSelect }: OverviewProps) {
   const { hasGaps, matches, showsAll, setShowsAll } = view;
   const total = pluralize(events.filter(({ mark }) => mark !== "violation").length, "event");
-  const toggle = () => {
+  const toggle = ({ currentTarget }: { currentTarget: HTMLElement }) => {
     setShowsAll(!showsAll);
-    onToggled();
+    // Up and Down move the selection only while the list has the focus.
+    currentTarget
+      .closest(".run-debugger")
+      ?.querySelector<HTMLElement>(".diagram-rows")
+      ?.focus({ preventScroll: true });
   };
   const omittedCount = (events[0]?.number ?? 1) - 1;
   return (

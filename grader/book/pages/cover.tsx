@@ -1,3 +1,4 @@
+import type { AnyLearningPath } from "#engine/course/learning-path.ts";
 import { type CourseChapter, groupIntoSections } from "./course.ts";
 import { sortPuzzles } from "./course-puzzles.ts";
 import { bookTitle, ChapterNumber, LinkList, renderDocument, ServerIcon } from "./document.tsx";
@@ -10,18 +11,21 @@ const pitch = `Write replication, sharding, Raft and distributed SQL in TypeScri
 /** This is for a reader who follows the short course, or any other selection of the parts. */
 const partialPitch = `Write the algorithms of a distributed database in TypeScript. ${method}`;
 
+const destination = "From one server to a sharded, replicated SQL database";
+const partialDestination = "From one server to systems that survive failures";
+
 const roadIntroduction =
   "At each stop on your path, you run your own code as real processes, and kill them to see what survives. " +
   "The road fills in as your parts pass.";
 
 const describeMainPath = (count: number) =>
-  `The main path goes through the core of every chapter to the SQL database, with ${count} parts to write. The short course ends with the store on Raft.`;
+  `The main path goes through the core of every chapter to the SQL database, with ${count} parts to write. ` +
+  "The short course ends with the store on Raft.";
 
 /** Renders the cover. `figure` is the HTML of a puzzle or another live figure, and `road` that of the preface's road. */
 export function renderCover(course: readonly CourseChapter[], figure: string, road: string): string {
   const chapters = course.filter(({ parts }) => parts.length > 0);
   const path = buildDefaultPath(course);
-  const others = course.filter(({ parts }) => parts.length === 0);
   // A handout may start at a later chapter.
   const first = chapters.find(({ name }) => name.slice(0, 2) === path.chapters[0]);
   const [start, place] = first?.manifest.invitation
@@ -34,16 +38,6 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
         Try the finished database
       </a>
     );
-  const renderWordings = (whole: string, partial: string) => (
-    <>
-      <span data-builds="all" hidden={!buildsEverything(path)}>
-        {whole}
-      </span>
-      <span data-builds="some" hidden={buildsEverything(path)}>
-        {partial}
-      </span>
-    </>
-  );
   const body = (
     <main id="text" tabindex={-1} class="cover">
       <div class="hero">
@@ -52,7 +46,7 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
           <h1>
             <span>Build a database.</span> <span>Watch it break.</span> <span>See exactly why.</span>
           </h1>
-          <p class="pitch">{renderWordings(pitch, partialPitch)}</p>
+          <p class="pitch">{renderWordings(path, pitch, partialPitch)}</p>
           <a id="begin" class="button" href={`./${first?.name}.html${place}`}>
             {start}
           </a>{" "}
@@ -74,12 +68,7 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
       <section class="destination">
         <div>
           <p class="eyebrow">What you build</p>
-          <h2>
-            {renderWordings(
-              "From one server to a sharded, replicated SQL database",
-              "From one server to systems that survive failures",
-            )}
-          </h2>
+          <h2>{renderWordings(path, destination, partialDestination)}</h2>
           <p>{roadIntroduction}</p>
         </div>
         <RawHtml html={road} />
@@ -89,14 +78,7 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
         </div>
       </section>
       <BookMap course={course} />
-      <footer>
-        <LinkList>
-          {others.map(({ name, title }) => (
-            <a href={`./${name}.html`}>{title}</a>
-          ))}
-          <a href="./lectures.html">Lectures</a>
-        </LinkList>
-      </footer>
+      <CoverFooter course={course} />
     </main>
   );
   return renderDocument({
@@ -106,6 +88,35 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
     course,
     body,
   });
+}
+
+/** Renders one wording for a path that builds everything, and one for any other. client/path-pages.ts switches between them. */
+function renderWordings(path: AnyLearningPath, whole: string, partial: string) {
+  return (
+    <>
+      <span data-builds="all" hidden={!buildsEverything(path)}>
+        {whole}
+      </span>
+      <span data-builds="some" hidden={buildsEverything(path)}>
+        {partial}
+      </span>
+    </>
+  );
+}
+
+/** Links to the pages that have no exercises. */
+function CoverFooter({ course }: { course: readonly CourseChapter[] }) {
+  const others = course.filter(({ parts }) => parts.length === 0);
+  return (
+    <footer>
+      <LinkList>
+        {others.map(({ name, title }) => (
+          <a href={`./${name}.html`}>{title}</a>
+        ))}
+        <a href="./lectures.html">Lectures</a>
+      </LinkList>
+    </footer>
+  );
 }
 
 /** Lists the chapters by section, with empty elements in which the browser shows the reader's progress. */

@@ -103,8 +103,8 @@ function renderShortCourse(outlines: readonly ChapterOutline[]): string {
       : [];
   });
   const count = sections.filter(({ part }) => part).length;
-  return `The short course has ${count} parts, and takes about ${estimatePathHours(sections)} hours with its readings. That leaves out the puzzles, openings and recaps, and
-someone who is new to the subject should allow more.
+  return `The short course has ${count} parts, and takes about ${estimatePathHours(sections)} hours with its readings.
+That leaves out the puzzles, openings and recaps, and someone who is new to the subject should allow more.
 
 ${formatTable(["Chapter", "Parts"], rows)}`;
 }
