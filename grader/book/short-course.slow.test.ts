@@ -65,10 +65,10 @@ describeInBrowser("the short course", () => {
     await expect
       .poll(() => page.locator(".hero .pitch, .destination h2").allInnerTexts())
       .not.toContainEqual(expect.stringContaining("SQL"));
-    await expect.poll(() => page.locator(".book-map").innerText()).not.toMatch(/read repair|snapshots/);
+    await expect.poll(() => page.locator("main .book-map").innerText()).not.toMatch(/read repair|snapshots/);
     await page.goto(`${server.base}01-first-node.html#puzzle-who-left-the-oven-on`);
     const shown = page.locator("main > .page:not([hidden])");
-    await shown.getByText("You are the network").waitFor();
+    await shown.locator(".is-live .puzzle").getByText("You are the network").waitFor();
     await shown
       .locator(".is-live .puzzle")
       .evaluate((puzzle) => puzzle.dispatchEvent(new CustomEvent("show-solution", { detail: Infinity })));

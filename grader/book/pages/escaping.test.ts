@@ -39,7 +39,7 @@ const course = [chapter, { name: "guide", title: mark("guide"), manifest: {}, ha
 const contentsFields = ["title", "section", "guide"];
 
 test("the cover shows authors' text literally", () => {
-  expectEscaped(renderCover(course, "", ""), [...contentsFields, "summary", "invitation"]);
+  expectEscaped(renderCover(course, "", ""), [...contentsFields, "summary", "part", "invitation"]);
 });
 
 test("a chapter shows authors' text literally", () => {

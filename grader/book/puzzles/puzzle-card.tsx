@@ -166,7 +166,9 @@ function PuzzleCard(props: PuzzleCardProps) {
           ) : (
             <>
               <CodePane text={original} lines={game.repair ? [] : lines} />
-              <div role="status">{model.isWon && <Victory {...props} model={model} />}</div>
+              <div role="status">
+                {model.isWon && <Victory {...props} model={model} card={ref.current} />}
+              </div>
             </>
           )}
         </div>
@@ -322,7 +324,7 @@ function findOnwardLink(
   };
 }
 
-function Victory({ slug, figure, puzzle, model }: PartProps) {
+function Victory({ slug, figure, puzzle, model, card }: PartProps & { readonly card: Element | null }) {
   const { par, canSwitch, switchSides } = model;
   const { harm, moves } = model.game.position;
   const count = moves.length;
@@ -331,8 +333,7 @@ function Victory({ slug, figure, puzzle, model }: PartProps) {
   const isOnCover = document.querySelector("main.cover") !== null;
   const next = findNextPuzzle(figure);
   const ref = useReveal();
-  const [onward, setOnward] = useState<ReturnType<typeof findOnwardLink>>();
-  useLayoutEffect(() => setOnward(findOnwardLink(ref.current)), []);
+  const onward = findOnwardLink(card);
   return (
     <div class="puzzle-victory" ref={ref}>
       <p class="puzzle-anomaly">

@@ -23,7 +23,7 @@ interface SpaceTimeDiagramProps {
   readonly lineLength: number;
   /** The height that the rows can take, in pixels. The selected row is brought back into view when it changes. */
   readonly maxHeight: number;
-  /** Identifies the choice of rows, such as a search. When it changes, the selected row stays where it is on the screen. */
+  /** Identifies the choice of rows, such as a search. When it changes, the selected row stays in view. */
   readonly filter?: string;
   /** What goes beside the headings, above the words of the rows. */
   readonly children?: ComponentChildren;
