@@ -68,7 +68,9 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
     this.#random = random;
     this.#node = node;
     this.accounts = drawKeys(random, options.accountCount ?? random.between(1, 4), { allowUnusual: true });
-    this.timeScaleMs = options.retryMs ?? random.pick([200, 70, 1000, 5000]);
+    // This is drawn even if it is replaced, so that the option changes none of the run's other choices.
+    const drawnMs = random.pick([200, 70, 1000, 5000]);
+    this.timeScaleMs = options.retryMs ?? drawnMs;
     this.config = {
       accounts: Object.fromEntries(this.accounts.map((name) => [name, random.pick([100, 0, 7, 2 ** 33])])),
       retryMs: options.asks === "nobody" ? neverMs : this.timeScaleMs,
