@@ -249,7 +249,8 @@ export class Driver extends TaskScheduler {
       const owing = nodes.filter((node) => !this.faultyNodes.has(node));
       if (owing.length > 0 && this.sim.now - Math.max(sentMs, this.stableFromMs) > deadlineMs)
         yield* this.#failUnanswered(request, owing, sentMs);
-      if (!isOnce && pending.askedNodes.size > 0) nodes = chooseNodes();
+      // The first choice is empty if it was a leader that clients must avoid, and whose successor isn't elected yet.
+      if (!isOnce && this.sim.now > sentMs) nodes = chooseNodes();
       for (const node of isOnce && pending.askedNodes.size > 0 ? [] : nodes) {
         pending.askedNodes.add(node);
         this.send(node, request);
