@@ -121,8 +121,11 @@ export function gatewayCrash(name: string, type: "Prewrite" | "Commit"): Scenari
 }
 
 const sixAccounts = ["A", "B", "C", "D", "E", "F"];
-/** The maximum number of attempts allowed for the large transaction. The solution needs at most five. */
-const maxAttempts = 8;
+/**
+ * The maximum number of attempts allowed for the large transaction. Correct code can lose any attempt by bad luck, so this
+ * leaves a wide margin. The solution needed nine or ten attempts in 27 of 100,000 runs, and fewer in the rest.
+ */
+const maxAttempts = 16;
 
 /** g1 updates all six accounts in one transaction, while g2 and g3 run a stream of small transfers. */
 export const starved: Scenario<Exercise> = scenario<Exercise>({
