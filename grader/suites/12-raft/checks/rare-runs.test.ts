@@ -2,11 +2,14 @@
 
 import { expect, test } from "vitest";
 import { Choices, NodeDriver } from "#engine/testkit/index.ts";
+import { run } from "#lib/nemesis";
 import type { Entry, RaftMessage } from "#protocol/12-raft";
+import * as solution from "#work/12-raft";
 import { PeerCluster } from "../model/peers.ts";
 import { drawSetup } from "../model/setup.ts";
 import { ServerState } from "../model/state.ts";
 import { CommitTracker } from "../scenarios/commit-tracker.ts";
+import { scenarios } from "../scenarios/index.ts";
 import { ServerMirror } from "../scenarios/server-mirror.ts";
 
 test("a reply that was held since term 4 doesn't undo a sole member's victory in term 5", () => {
@@ -34,4 +37,9 @@ test("only a leader from before a commit may overwrite the entry on a server tha
 
   expect(tracker.onTruncate(overwritten, 15, 1, [entry])).toBeUndefined();
   expect(tracker.onTruncate(overwritten, 16, 1, [entry])?.text).toContain("that entry is committed");
+});
+
+test("the script of competing changes goes on if its first leader is deposed at once", () => {
+  // Under this seed, n4 denies n1 its vote, and times out before n1's first heartbeat arrives.
+  expect(run(scenarios.twoChanges, solution, { seed: 334 }).failure?.message).toBeUndefined();
 });

@@ -28,7 +28,8 @@ function* commitChange(driver: ScriptDriver, type: "AddServer" | "RemoveServer",
  */
 function* competingChanges(driver: ScriptDriver): Script {
   const first = ["n1", "n2", "n3", "n4"];
-  yield* driver.elect("n1", ["n2", "n3", "n4"]);
+  // A server that denied n1 its vote may time out before the first heartbeat arrives, and must not take over.
+  yield* driver.elect("n1", ["n2", "n3", "n4"], true);
   yield* driver.replicate("n1", first);
   driver.dropFilter = (from, to, message) => from === "n1" && to !== "n5" && hasEntries(message);
   driver.change("n1", { type: "AddServer", server: "n5" });
