@@ -14,7 +14,7 @@ import { writeFileAtomic } from "#support/files.ts";
 import { isAlive } from "#support/is-alive.ts";
 import { Subprocess } from "#support/subprocess.ts";
 import { waitForOutput } from "#support/test-children.ts";
-import { createContextLookup } from "./grade/run.ts";
+import { createContextLookup } from "./grade/options.ts";
 
 const graderFolder = join(import.meta.dirname, "..");
 const fixture = join(graderFolder, "engine/runner/fixture");

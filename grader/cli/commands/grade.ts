@@ -11,8 +11,9 @@ import { onTerminationSignal } from "#support/on-signal.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { type ParsedArguments, parseArguments, parseInteger } from "../args.ts";
 import { runExamplesOnly } from "../grade/examples-only.ts";
+import { snapshotCode } from "../grade/record.ts";
 import type { GradeRequest } from "../grade/request.ts";
-import { gradeAll, snapshotCode } from "../grade/run.ts";
+import { gradeAll } from "../grade/run.ts";
 import { openGrader, shouldSandbox, trustOption } from "../trust.ts";
 
 const options = {

@@ -17,20 +17,11 @@ import { listStepEnds } from "#engine/session/failing-step.ts";
 import type { GradingSession, GradingSessionOptions, PartProgress } from "#engine/session/grading-session.ts";
 import { getLastingText } from "#engine/session/recheck-step.ts";
 import { createTerminalSession, formatRecheck, prepareWhileWaiting } from "./explain.ts";
+import { createStepVerdict, finishGrading, getExitStatus } from "./finish.ts";
+import { buildGradeOptions, createContextLookup, escapeIfUntrusted, needsFullReport } from "./options.ts";
 import { clearScreen, isTerminal, print } from "./output.ts";
+import { findLastFailures, recordVerdicts, removeLastResults } from "./record.ts";
 import type { GradeRequest } from "./request.ts";
-import {
-  buildGradeOptions,
-  createContextLookup,
-  createStepVerdict,
-  escapeIfUntrusted,
-  findLastFailures,
-  finishGrading,
-  getExitStatus,
-  needsFullReport,
-  recordVerdicts,
-  removeLastResults,
-} from "./run.ts";
 import type { StepVerdict } from "./step-verdict.ts";
 import { addWarnings } from "./warnings.ts";
 

@@ -15,8 +15,8 @@ import { wrap } from "#support/wrap.ts";
 import { choosePart, revealNextHint } from "../commands/hint.ts";
 import { openGrader } from "../trust.ts";
 import { clearScreen, isTerminal, print, setStatus } from "./output.ts";
+import { findLastFailures, snapshotCode } from "./record.ts";
 import type { GradeRequest } from "./request.ts";
-import { findLastFailures, snapshotCode } from "./run.ts";
 import { WatchRun } from "./watch-run.ts";
 
 /** An event that triggers regrading. */
