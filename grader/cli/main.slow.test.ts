@@ -228,7 +228,6 @@ test.each([
   [["grade", "90.9"], "Chapter 90-counter has no part 90.9. Its parts are 90.1, 90.2, 90.3."],
   [["grade", "90", "--against", "nowhere"], "--against nowhere: there is no such folder"],
   [["grade", "90.1/test2"], "Specify its part, 90.1, or rerun just that test: npm run replay 90.1/test2"],
-  [["update", "--into=."], "from before release 1.3 can't be updated"],
   [["class", "help", "exam"], "npm run class exam help"],
   [["dance"], 'Unknown command "dance"'],
   [["constructor"], 'Unknown command "constructor"'],

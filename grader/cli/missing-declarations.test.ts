@@ -1,11 +1,10 @@
 import { expect, test } from "vitest";
-import { writeFiles } from "#classroom/intake/test-exports.ts";
 import { exercisePath, suitePath } from "#engine/course/paths.ts";
 import type { PartRubric } from "#engine/course/rubric.ts";
 import { formatStubFile } from "#engine/course/stub-file.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
 import { writeFileAtomic } from "#support/files.ts";
-import { createTestFolder } from "#support/test-folder.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 import { revealNextHint } from "./commands/hint.ts";
 import { describeMissingDeclarations } from "./missing-declarations.ts";
 

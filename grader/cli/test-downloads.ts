@@ -3,9 +3,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "csv-stringify/sync";
-import { nest, type TestFiles, writeFiles } from "#classroom/intake/test-exports.ts";
+import { nest } from "#classroom/intake/test-exports.ts";
 import { createZip } from "#classroom/write-archives.ts";
 import { removePath } from "#support/move-file.mjs";
+import { type TestFiles, writeFiles } from "#support/test-folder.ts";
 import type { DownloadFlags } from "./class-download.ts";
 
 /** The places that a download can come from. */

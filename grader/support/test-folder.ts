@@ -1,7 +1,10 @@
-import { mkdtempSync } from "node:fs";
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { removePath } from "./move-file.mjs";
+
+/** Maps paths to the contents of files. */
+export type TestFiles = { readonly [path: string]: string | Buffer };
 
 const folders: string[] = [];
 
@@ -9,6 +12,15 @@ const folders: string[] = [];
 export function createTestFolder(prefix = "workbook-"): string {
   const folder = mkdtempSync(join(tmpdir(), prefix));
   folders.push(folder);
+  return folder;
+}
+
+/** Writes files below a folder, and returns the folder. */
+export function writeFiles(folder: string, files: TestFiles): string {
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), content);
+  }
   return folder;
 }
 

@@ -4,9 +4,9 @@ import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } f
 import { join } from "node:path";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { copyProject, gradeCode } from "#book/server/test-checkout.ts";
-import { runGit } from "#classroom/handout/git.ts";
 import { exercisePath, projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
+import { runGit } from "#support/git.ts";
 import { runProcessSync, Subprocess } from "#support/subprocess.ts";
 import { waitForOutput } from "#support/test-children.ts";
 import { createTestFolder } from "#support/test-folder.ts";

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { writeFiles } from "#classroom/intake/test-exports.ts";
-import { createTestFolder } from "#support/test-folder.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 import { openTestCache } from "./test-cache.ts";
 
 const files = [

@@ -6,7 +6,7 @@ import { arrow, bar, box, type DiagramSet, label, layOut } from "./shapes.tsx";
 /** The packages of the grader, highest rank first. A test compares them with the table in ARCHITECTURE.md. */
 export const packageGroups = {
   Tools: ["cli", "authoring"],
-  Teaching: ["classroom", "book"],
+  Teaching: ["classroom", "update", "book"],
   "Real systems": ["cluster", "labs", "testing"],
   Content: ["history", "quiz"],
   Runs: ["real-time", "viewer", "puzzles", "drawing"],

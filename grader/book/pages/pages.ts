@@ -17,8 +17,8 @@ import { renderPuzzleList } from "./puzzle-list.tsx";
 import { listSearchEntries } from "./search-index.ts";
 import { getNotes, readFence } from "./tokens.ts";
 
-/** A page of optional material is shown within its chapter. In release 1.3, its name started with "stretch". */
-const chapterFile = /^(?!further-|stretch-)[a-z0-9-]+\.md$/;
+/** A page of optional material is shown within its chapter. */
+const chapterFile = /^(?!further-)[a-z0-9-]+\.md$/;
 
 /** The reading order. "NN" stands for the numbered chapters, and for any page that isn't listed. */
 const pageOrder = [

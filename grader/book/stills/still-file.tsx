@@ -39,8 +39,7 @@ export function writeStill(path: string, svg: string, frames: string): boolean {
 /** Returns the frames of a still, or undefined if the file is missing or has none. */
 export function readStillFrames(path: string): string | undefined {
   const text = existsSync(path) ? readFileSync(path, "utf8") : "";
-  // In an instructor's stills from release 2.0, a hash comes first.
-  const [, packed] = /<metadata>(?:\w+ )?(\S+)<\/metadata>\s<\/svg>/.exec(text) ?? [];
+  const [, packed] = /<metadata>(\S+)<\/metadata>\s<\/svg>/.exec(text) ?? [];
   return packed && String(brotliDecompressSync(Buffer.from(packed, "base64")));
 }
 

@@ -34,7 +34,6 @@ test("accepts a lesson that has the steps of its suite", () => {
 test.each([
   ["3 points", "4 points", "must start with the line *3 points · 2.5 hours, hard · 2 steps*"],
   ["Sums go wrong.", "Edit the adder.", "must open with its problem"],
-  ["An adder.", "```ts starter=add\nlet sum;\n```", "Move that code into the stub"],
   ["add.ts", "sum.ts", "never names exercises/90-counter/add.ts"],
   [
     "Step 2: Carries",

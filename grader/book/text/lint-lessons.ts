@@ -36,7 +36,6 @@ function lintLesson(lesson: string, chapter: string, part: PartRubric): string[]
     problems.push("must open with its problem, and name its file later");
   const path = `exercises/${chapter}/${part.file}`;
   if (!lesson.includes(path)) problems.push(`never names ${path}`);
-  if (/^```.* starter=/m.test(lesson)) problems.push("has a starter= block. Move that code into the stub");
   const steps = listLessonSteps(lesson);
   const expected = listStepHeadings(part);
   if (steps.map(({ heading }) => heading).join() !== expected.join())

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "csv-parse/sync";
 import { projectRoot } from "#engine/course/paths.ts";
-import { writeFiles } from "../intake/test-exports.ts";
+import { writeFiles } from "#support/test-folder.ts";
 import type { Candidate } from "../intake/types.ts";
 import { sampleInputs, samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
 import { updateGradebook } from "./build-gradebook.ts";

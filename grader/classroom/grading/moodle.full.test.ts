@@ -6,8 +6,8 @@ import { parse } from "csv-parse/sync";
 import { expect, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
 import { Subprocess } from "#support/subprocess.ts";
-import { createTestFolder } from "#support/test-folder.ts";
-import { describeConfined, writeFiles } from "../intake/test-exports.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
+import { describeConfined } from "../intake/test-exports.ts";
 import { waitForCommand } from "./test-class.ts";
 
 const exports = join(import.meta.dirname, "../intake/moodle-exports");

@@ -4,8 +4,8 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { readOutputSync } from "#support/subprocess.ts";
-import { createTestFolder } from "#support/test-folder.ts";
-import { describeConfined, describeRows, readExports, writeFiles } from "../intake/test-exports.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
+import { describeConfined, describeRows, readExports } from "../intake/test-exports.ts";
 import { sampleWork, TestClass } from "./test-class.ts";
 
 const { add, counter, offByOne } = sampleWork;

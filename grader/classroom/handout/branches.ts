@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { listChapters } from "#engine/course/chapters.ts";
 import { folders, statePath } from "#engine/course/paths.ts";
 import { joinWords } from "#lib/text";
+import { type GitEntries, type GitEntry, GitRepository } from "#support/git.ts";
 import { removePath } from "#support/move-file.mjs";
 import { UsageError } from "#support/usage-error.ts";
 import { buildBookArchive } from "./book.ts";
 import { buildHandout } from "./build.ts";
 import { checkGeneratedFiles } from "./check-generated.ts";
-import { type GitEntries, type GitEntry, GitRepository } from "./git.ts";
 import { collectSecretLines, findLeaksInHistory, isSolutionNote, type SecretLines } from "./leak-scan.ts";
 import { type HandoutSelection, selectWork } from "./select-work.ts";
 

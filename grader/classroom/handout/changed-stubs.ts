@@ -5,7 +5,7 @@
 
 import { existsSync } from "node:fs";
 import { fingerprintCode } from "#engine/compiler/ast.ts";
-import { countTodos } from "#engine/compiler/find-todos.ts";
+import { hasAnswer } from "#engine/compiler/find-todos.ts";
 import { listChapters, readPristineStubs, readStubs } from "#engine/course/chapters.ts";
 import { formatCommand } from "#engine/course/format-command.ts";
 import { listLayerSlugs, toExercisePath } from "#engine/course/layers.ts";
@@ -19,11 +19,6 @@ export interface ChangedStubs {
   readonly fixes: readonly string[];
   /** The files that look like someone's work on the exercise. */
   readonly answers: readonly string[];
-}
-
-/** Returns whether someone has replaced one of a stub's calls of `todo`. */
-export function hasAnswer(text: string, stub: string): boolean {
-  return text !== stub && countTodos(text) < countTodos(stub);
 }
 
 /** Reads a chapter's files from exercises/ with LF line endings, apart from those that can't be stubs. */

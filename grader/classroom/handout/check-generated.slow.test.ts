@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
-import { createTestFolder } from "#support/test-folder.ts";
-import { writeFiles } from "../intake/test-exports.ts";
-import { type CourseTexts, createRelease, createStub, inChapter, solve } from "../update/test-course.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
+import { type CourseTexts, createRelease, createStub, inChapter, solve } from "#update/test-course.ts";
 import { assertProtocolsAreRecorded, collectStubs, findChangedStubs } from "./changed-stubs.ts";
 import { checkGeneratedFiles } from "./check-generated.ts";
 

@@ -86,7 +86,6 @@ const suiteFile = "grader/suites/01-a/model/a.ts";
 const fenceLine = (info: string) => `\`\`\`${info}\n${oldLine}\n\`\`\`\n`;
 
 test.each([
-  ["starter code", 0, solutionFile, "chapters/01-a.md", fenceLine("ts starter=a.ts")],
   ["a solution in a listing", 1, solutionFile, "chapters/01-a.md", fenceLine("ts")],
   ["a line of the library", 0, solutionFile, "lib/sim/a.ts", oldLine],
   ["the grader's boilerplate", 0, suiteFile, "grader/cluster/a.ts", oldLine],

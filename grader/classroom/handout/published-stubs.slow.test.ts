@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
-import { createTestFolder } from "#support/test-folder.ts";
-import { writeFiles } from "../intake/test-exports.ts";
-import { runGit } from "./git.ts";
+import { runGit } from "#support/git.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 import { listPublishedStubs } from "./published-stubs.ts";
 
 const todo = 'todo("01.1")';

@@ -1,13 +1,12 @@
 import { expect, test } from "vitest";
 import { readPristineStubs } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
-import { createTestFolder } from "#support/test-folder.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 import { describeAssignments } from "../gradebook/build-gradebook.ts";
 import { readClassFolder } from "../gradebook/class-folder.ts";
 import { getChapterSlug, selectColumns } from "../gradebook/columns.ts";
 import { sampleSecret } from "../reports/sample-gradebook.ts";
 import { assertRightDeadline } from "./check-download.ts";
-import { writeFiles } from "./test-exports.ts";
 
 const at = (day: number) => `2027-03-${10 + day}T12:00:00Z`;
 const chapters = {

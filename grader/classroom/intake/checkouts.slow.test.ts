@@ -2,8 +2,8 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } f
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { readOutputSync } from "#support/subprocess.ts";
-import { createTestFolder } from "#support/test-folder.ts";
-import { describeConfined, describeRows, readExports, type TestFiles, writeFiles } from "./test-exports.ts";
+import { createTestFolder, type TestFiles, writeFiles } from "#support/test-folder.ts";
+import { describeConfined, describeRows, readExports } from "./test-exports.ts";
 import type { Intake } from "./types.ts";
 
 const root = join(import.meta.dirname, "../../engine/runner/fixture");

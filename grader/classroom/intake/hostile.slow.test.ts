@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { beforeAll, expect, test } from "vitest";
 import { readOutputSync } from "#support/subprocess.ts";
-import { createTestFolder } from "#support/test-folder.ts";
+import { createTestFolder, type TestFiles, writeFiles } from "#support/test-folder.ts";
 import { createTar, createZip } from "../write-archives.ts";
 import { formatIntakeTable } from "./table.ts";
-import { describeConfined, describeRows, readExports, type TestFiles, writeFiles } from "./test-exports.ts";
+import { describeConfined, describeRows, readExports } from "./test-exports.ts";
 import type { Intake } from "./types.ts";
 
 const course = { root: join(import.meta.dirname, "../../engine/runner/fixture"), chapters: ["90-counter"] };

@@ -1,11 +1,10 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { createTestFolder } from "#support/test-folder.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 import { listSubmitters } from "../gradebook/roster.ts";
 import { identifyEntry } from "./identify.ts";
 import { isPlausible } from "./reader.ts";
 import type { ExportEntry, ReaderWork } from "./reader-protocol.ts";
-import { writeFiles } from "./test-exports.ts";
 import { readTimes } from "./times.ts";
 
 const roster = {

@@ -2,16 +2,9 @@
 
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { createTestFolder } from "#support/test-folder.ts";
+import { createTestFolder, type TestFiles, writeFiles } from "#support/test-folder.ts";
 import { createZip } from "../write-archives.ts";
-import {
-  describeConfined,
-  describeRows,
-  nest,
-  readExports,
-  type TestFiles,
-  writeFiles,
-} from "./test-exports.ts";
+import { describeConfined, describeRows, nest, readExports } from "./test-exports.ts";
 import type { Intake, IntakeOptions } from "./types.ts";
 
 const students = [

@@ -9,18 +9,10 @@ import { compileFiles } from "#engine/compiler/compile-files.ts";
 import { readPristineStubs } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { packWork } from "#engine/course/work-archive.ts";
-import { createTestFolder } from "#support/test-folder.ts";
+import { createTestFolder, type TestFiles, writeFiles } from "#support/test-folder.ts";
 import type { Student } from "../gradebook/roster.ts";
 import { createTar, createZip } from "../write-archives.ts";
-import {
-  convertToZip64,
-  describeConfined,
-  describeRows,
-  nest,
-  readExports,
-  type TestFiles,
-  writeFiles,
-} from "./test-exports.ts";
+import { convertToZip64, describeConfined, describeRows, nest, readExports } from "./test-exports.ts";
 import type { Intake } from "./types.ts";
 
 const ch01 = "01-first-node";

@@ -1,30 +1,16 @@
-/* Builds exports for the tests of intake. */
-import { mkdirSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
 import { describe, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
 import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
+import type { TestFiles } from "#support/test-folder.ts";
 import type { Student } from "../gradebook/roster.ts";
 import { readSubmissions } from "./read-submissions.ts";
 import type { Intake, IntakeOptions } from "./types.ts";
-
-/** Maps paths to the contents of files. */
-export type TestFiles = { readonly [path: string]: string | Buffer };
 
 /** Declares tests that need a sandbox. Without one they are skipped, except in CI, where they fail. */
 export function describeConfined(name: string, declare: () => void): void {
   const reason = checkSandboxSupport();
   if (reason === undefined || process.env.CI) describe(name, declare);
   else test.skip(`${name} (${reason})`, () => {});
-}
-
-/** Writes files below a folder, and returns the folder. */
-export function writeFiles(folder: string, files: TestFiles): string {
-  for (const [path, content] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), content);
-  }
-  return folder;
 }
 
 /** Moves files into a folder. */

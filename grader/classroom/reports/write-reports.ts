@@ -4,7 +4,6 @@ import { listOverlayFiles } from "#engine/compiler/overlay.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { solutionPath } from "#engine/course/paths.ts";
 import { listVariants } from "#engine/variants/variants.ts";
-import { removePath } from "#support/move-file.mjs";
 import { classFiles } from "../gradebook/class-folder.ts";
 import { getChapterSlug, getColumnKey } from "../gradebook/columns.ts";
 import { findAssignmentMark } from "../gradebook/format-marks.ts";
@@ -47,11 +46,8 @@ export function writeReports(gradebook: Gradebook): WrittenReports {
   out.write("gradebook.csv", toGradebookCsv(gradebook));
   const imports = toPlatformFiles(gradebook);
   for (const [file, text] of imports) out.write(file, text);
-  // Importing a file from an earlier run would bring back old marks. Release 1.3 wrote one for each platform.
-  for (const platform of platformFolders) {
-    out.removeStale(platform);
-    removePath(join(path, `${platform}.csv`));
-  }
+  // Importing a file from an earlier run would bring back old marks.
+  for (const platform of platformFolders) out.removeStale(platform);
   writeCourse(out, gradebook);
   for (const assignment of gradebook.assignments)
     writeAssignment(out, gradebook, assignment, [...imports.keys()]);

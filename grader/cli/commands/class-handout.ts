@@ -2,14 +2,14 @@ import { resolve } from "node:path";
 import { buildBookArchive } from "#classroom/handout/book.ts";
 import { buildHandout, writeHandout } from "#classroom/handout/build.ts";
 import { checkGeneratedFiles } from "#classroom/handout/check-generated.ts";
-import { readManifest } from "#classroom/handout/manifest.ts";
 import { selectWork } from "#classroom/handout/select-work.ts";
-import { updateWorkbook } from "#classroom/update/update.ts";
 import type { SuiteMode } from "#engine/course/chapters.ts";
+import { readManifest } from "#engine/course/handout-manifest.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { pluralize } from "#lib/text";
 import { displayPath } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
+import { updateWorkbook } from "#update/update.ts";
 import { parseArguments } from "../args.ts";
 import type { OptionSpecs } from "../help.ts";
 

@@ -1,9 +1,8 @@
 import { cpSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { writeFiles } from "#classroom/intake/test-exports.ts";
 import { listArchive } from "#classroom/intake/unpack.ts";
-import { createTestFolder } from "#support/test-folder.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 import { packChapters } from "./pack.ts";
 
 const root = createTestFolder();

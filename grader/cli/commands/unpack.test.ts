@@ -2,14 +2,13 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import { strToU8, zipSync } from "fflate";
 import { beforeEach, describe, expect, test } from "vitest";
-import { writeFiles } from "#classroom/intake/test-exports.ts";
 import { fingerprintPart } from "#engine/compiler/part-code.ts";
 import { readBackups } from "#engine/course/backups/backup-store.ts";
 import { formatArchiveName } from "#engine/course/work-archive.ts";
 import { listCheckedScores, readLearnerCode } from "#engine/progress/learner-progress.ts";
 import { getPartState } from "#engine/progress/part-state.ts";
 import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
-import { createTestFolder } from "#support/test-folder.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 import { packEverything } from "./pack.ts";
 import { unpackArchive } from "./unpack.ts";
 

@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
-import { updateWorkbook } from "#classroom/update/update.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { wrapOutput } from "#support/wrap.ts";
+import { updateWorkbook } from "#update/update.ts";
 import { parseArguments } from "../args.ts";
 import { askInTerminal, confirmUpdate } from "../ask.ts";
 
@@ -12,11 +12,6 @@ const options = {
 
 /** Takes a new release, and merges its stubs with the learner's work. */
 export async function command(args: string[]): Promise<number> {
-  // Old instructions pass this flag to the latest release. In PowerShell, npm consumes it.
-  if (process.env.npm_config_into || args.some((arg) => arg.split("=")[0] === "--into"))
-    throw new UsageError(
-      "Nothing was changed, because a workbook from before release 1.3 can't be updated, so copy your code into a new one.",
-    );
   const { positionals, values } = parseArguments("update", args, options, 1);
   const [source] = positionals;
   if (source !== undefined && resolve(source) === resolve(projectRoot))

@@ -27,7 +27,7 @@ const programs = {
   compiler: "grader/engine/runner/sandbox/compiler-main.ts",
   "find-submission": "grader/classroom/gradebook/find-submission.ts",
   "class-job": "grader/classroom/grading/job-main.ts",
-  "update-finisher": "grader/classroom/update/finish-main.ts",
+  "update-finisher": "grader/update/finish-main.ts",
   tokenizer: "grader/classroom/similarity/tokenize-main.ts",
   "change-finder": "grader/classroom/interviews/list-changes-main.ts",
   "book-server": "grader/book/vite.config.ts",

@@ -183,6 +183,11 @@ export function countTodos(text: string): number {
   return getOutline(text)?.todos.length ?? 0;
 }
 
+/** Returns whether someone has replaced one of a stub's calls of `todo`. */
+export function hasAnswer(text: string, stub: string): boolean {
+  return text !== stub && countTodos(text) < countTodos(stub);
+}
+
 /** Returns the parts that a module, or a range of its lines, has a `todo` for. They are sorted. */
 export function listTodoParts(text: string, firstLine = 1, lastLine = Number.POSITIVE_INFINITY): string[] {
   const todos = (getOutline(text)?.todos ?? []).filter(({ line }) => line >= firstLine && line <= lastLine);

@@ -32,14 +32,3 @@ test("an example is found on either page, at its own line", () => {
     "chapters/further-90-sums.md:3",
   ]);
 });
-
-test("an instructor's stretch page is refused, and a leftover one of ours is ignored", () => {
-  const root = createCourse({
-    "90-sums": "",
-    "stretch-90-sums": "",
-    "07-cap": "# 07",
-    "stretch-07-cap": "Old.",
-  });
-  expect(() => readChapterText(root, "90-sums")).toThrow("Rename it to chapters/further-90-sums.md");
-  expect(readChapterText(root, "07-cap")).toBe("# 07");
-});

@@ -5,7 +5,6 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
-import { UsageError } from "#support/usage-error.ts";
 import { type DocExample, findDocExamples } from "./doc-example.ts";
 import { listLayerSlugs } from "./layers.ts";
 import { chapterPath } from "./paths.ts";
@@ -23,21 +22,9 @@ export function getPageName(path: string): string {
   return basename(path, ".md").replace(/^further-/, "");
 }
 
-/** The number of chapters in release 1.3. An update of a ZIP leaves their stretch pages behind, but their text has moved. */
-const oldChapterCount = 20;
-
-/**
- * Returns the names of the files in chapters/ that hold a chapter's text, with the main one first.
- *
- * @throws UsageError if an instructor's own chapter still has a stretch page, whose text would go missing.
- */
+/** Returns the names of the files in chapters/ that hold a chapter's text, with the main one first. */
 export function listChapterFiles(root: string, slug: string): string[] {
   const optional = getOptionalFile(slug);
-  if (Number(slug.slice(0, 2)) > oldChapterCount && existsSync(chapterPath(root, `stretch-${slug}.md`)))
-    throw new UsageError(
-      `chapters/stretch-${slug}.md is a stretch page, which the course no longer reads. Rename it to chapters/${optional}, ` +
-        'correct the links to it, and see "The text" in docs/writing-a-chapter.md.',
-    );
   return [`${slug}.md`, ...(existsSync(chapterPath(root, optional)) ? [optional] : [])];
 }
 

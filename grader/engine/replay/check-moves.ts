@@ -7,7 +7,7 @@ import { listLayerSlugs } from "../course/layers.ts";
 import { chaptersRoot } from "../course/paths.ts";
 import { loadChapter } from "../runner/worker/load-chapter.ts";
 import { AssertionFailure } from "../testkit/assert.ts";
-import { explainTestTakeover, formatMoveReplay, type TakeoverPoint } from "./move-replay.ts";
+import { formatMoveReplay, type TakeoverPoint } from "./move-replay.ts";
 import { describeBrokenAssumption, loadOriginalRun, playOrSkip } from "./takeover/load-run.ts";
 
 /** A run that was played by hand, as a test writes it. */
@@ -28,8 +28,6 @@ export interface SavedMoves extends TakeoverPoint {
  */
 export async function checkMoves(submission: object, saved: SavedMoves): Promise<void> {
   const { replay, eventCount } = saved;
-  const refusal = explainTestTakeover(formatMoveReplay({ replay, eventCount, moves: [] }));
-  if (refusal !== undefined) throw new Error(refusal);
   const { slug } = findTarget(chaptersRoot, replay.slice(0, 2));
   const bundles = {
     suites: await getSuitesScript(chaptersRoot, slug),

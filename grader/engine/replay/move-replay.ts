@@ -49,16 +49,3 @@ export function parseMoveReplay(text: string): MoveReplay | undefined {
     moves: parseMoves(moves.join("+")),
   };
 }
-
-/**
- * Up to release 1.3, a test that drives one node could be taken over too, and "run." introduced its decisions. Returns what
- * to tell the owner of such a replay string, or undefined for any other.
- */
-export function explainTestTakeover(replay: string): string | undefined {
-  const [, part] = /^(\d\d\.\d+)\/test.*:(?:run|at)\./.exec(replay) ?? [];
-  return (
-    part &&
-    `A test that drives one node can't judge your moves and can no longer be taken over, so discard this link or saved test, ` +
-      `and grade part ${part} instead.`
-  );
-}

@@ -2,7 +2,6 @@
 import inspector from "node:inspector";
 import { parseExplorationReplay } from "#lib/explore";
 import { parseReplay, run } from "#lib/nemesis";
-import { MisuseError } from "#lib/sim";
 import { pluralize } from "#lib/text";
 import { formatTestReplay, parseTestReplay, type TestName, type TestReplay } from "../runner/test-replay.ts";
 import { importSubmission } from "../runner/worker/chapter-modules.ts";
@@ -13,7 +12,7 @@ import type { EventFilter } from "./events/select-events.ts";
 import type { FailureReport } from "./failure-report.ts";
 import { execute, findTest, loadChecks, recordShrunkRun, runTestWithCitations } from "./generated-run.ts";
 import { minimizeFailure, summarize } from "./minimize.ts";
-import { explainTestTakeover, type MoveReplay, parseMoveReplay } from "./move-replay.ts";
+import { type MoveReplay, parseMoveReplay } from "./move-replay.ts";
 import { observeRun } from "./observe-run.ts";
 import { isAboutCalls } from "./record-test.ts";
 import { type BundledExample, runExample, type ScriptRunner } from "./replay-example.ts";
@@ -65,8 +64,6 @@ export async function planReplay(
     await prepareSearch();
     ({ replay, recording: shrunk } = await findFailingRun(target, slug));
   }
-  const refusal = explainTestTakeover(replay);
-  if (refusal !== undefined) throw new MisuseError(refusal);
   const played = parseMoveReplay(replay);
   if (played?.moves.length) return { replay, execute: () => replayMoves(played, slug, filter) };
   replay = played?.replay ?? replay;

@@ -46,6 +46,7 @@ export const graderPackages: readonly string[] = [
   "labs",
   "cluster",
   "book",
+  "update",
   "classroom",
   "authoring",
   "cli",

@@ -4,11 +4,11 @@ import { readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { buildHandout, writeHandout } from "#classroom/handout/build.ts";
-import { planUpdate, readBaseline } from "#classroom/update/plan.ts";
 import { describeMissingGroup, optionalPath } from "#engine/course/optional-packages.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { readOutputSync, runProcessSync } from "#support/subprocess.ts";
 import { createTestFolder } from "#support/test-folder.ts";
+import { planUpdate, readBaseline } from "#update/plan.ts";
 
 const root = join(createTestFolder(), "handout");
 const handout = await buildHandout(projectRoot, { chapters: ["01-first-node"], suites: "none" });

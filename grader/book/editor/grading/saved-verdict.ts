@@ -68,10 +68,7 @@ export function loadVerdict(rubric: Rubric): GradingState {
     const state: FinishedGrading = JSON.parse(
       sessionStorage.getItem(`${bookPrefix}verdict/${rubric.chapter}`) ?? "",
     );
-    // A verdict without a time is from release 2.0, which had another rule for points.
-    return state.timeMs && JSON.stringify(state.result.verdict.rubric) === JSON.stringify(rubric)
-      ? state
-      : { kind: "idle" };
+    return JSON.stringify(state.result.verdict.rubric) === JSON.stringify(rubric) ? state : { kind: "idle" };
   } catch {
     return { kind: "idle" };
   }

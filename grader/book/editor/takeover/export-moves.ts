@@ -1,10 +1,5 @@
 /* Turns a run that was played by hand into a link or a test. Neither contains any of the reader's code. */
-import {
-  explainTestTakeover,
-  formatMoveReplay,
-  type MoveReplay,
-  parseMoveReplay,
-} from "#engine/replay/move-replay.ts";
+import { formatMoveReplay, type MoveReplay, parseMoveReplay } from "#engine/replay/move-replay.ts";
 import { describeMove, formatMoves } from "#lib/harness";
 import { hashString } from "#lib/random";
 
@@ -51,8 +46,6 @@ export function parseMoveLink(fragment: string): LinkedMoves | undefined {
     return { refusal: "This link has characters that no replay string has, so it wasn't made by the book." };
   if (fields.length > 3 || (part !== undefined && !/^\d\d\.\d+$/.test(part)))
     return { refusal: "This link names no valid part, so it wasn't made by the book." };
-  const refusal = explainTestTakeover(replay);
-  if (refusal !== undefined) return { refusal };
   try {
     const played = parseMoveReplay(replay);
     if (!played) return { refusal: "This link has no point of takeover." };

@@ -240,15 +240,6 @@ test("a link without a part still opens", () => {
   expect(parseMoveLink(link)).toHaveProperty("played.eventCount", 7);
 });
 
-test("an old link, saved test or replay string of a test that drives one node says what to do instead", async () => {
-  const played = { replay: "04.3/test2-kqz:41:run.0.WzAsMV0", eventCount: 7, moves: [] };
-  const advice = /can no longer be taken over, .* grade part 04\.3 instead\.$/;
-  expect(parseMoveLink(formatMoveLink(played, "setup"))).toEqual({ refusal: expect.stringMatching(advice) });
-  await expect(checkMoves({}, played)).rejects.toThrow(advice);
-  for (const target of [played.replay, formatMoveReplay(played)])
-    await expect(planReplay({ slug, target, seed: 0, runs: 1 }, async () => {})).rejects.toThrow(advice);
-});
-
 test("a link that would put shell syntax into the replay command is refused", () => {
   const played = { replay: "04/quorum:3:drop.$(reboot).1", eventCount: 5, moves: [] };
   expect(parseMoveLink(formatMoveLink(played, "setup"))).toHaveProperty("refusal");

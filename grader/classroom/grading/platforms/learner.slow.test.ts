@@ -1,9 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { writeFiles } from "#classroom/intake/test-exports.ts";
 import { runProcessSync } from "#support/subprocess.ts";
-import { createTestFolder } from "#support/test-folder.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 
 const cwd = createTestFolder();
 const [, script] = readFileSync(join(import.meta.dirname, "learner.yml"), "utf8").split("run: |");

@@ -6,7 +6,7 @@ import { afterAll, expect, test } from "vitest";
 import { readGradebook } from "#classroom/gradebook/build-gradebook.ts";
 import { initClassFolder, readClassFolder } from "#classroom/gradebook/class-folder.ts";
 import { buildHandout } from "#classroom/handout/build.ts";
-import { describeConfined, writeFiles } from "#classroom/intake/test-exports.ts";
+import { describeConfined } from "#classroom/intake/test-exports.ts";
 import { listColumnMarks } from "#classroom/reports/marks.ts";
 import { exercisePath, projectRoot } from "#engine/course/paths.ts";
 import { buildPartReport, readReport } from "#engine/report/json.ts";
@@ -17,7 +17,7 @@ import { defaultRuns } from "#engine/testkit/context/settings.ts";
 import { writeLayeredWork } from "#engine/variants/layered-work.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { runProcessSync } from "#support/subprocess.ts";
-import { createTestFolder } from "#support/test-folder.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 
 const raft = "12-raft";
 const sql = "14-distributed-sql";

@@ -8,9 +8,9 @@ import { fingerprintCode, tryParse } from "#engine/compiler/ast.ts";
 import { type MergeScope, renameImport, type StubChange } from "#engine/compiler/merge-stub.ts";
 import { mergeWork } from "#engine/compiler/merge-work.ts";
 import { encodeLike } from "#engine/course/backups/encode-like.ts";
+import type { FileTree } from "#engine/course/handout-manifest.ts";
 import { folders } from "#engine/course/paths.ts";
 import { decodeText } from "#support/decode-text.ts";
-import type { FileTree } from "../handout/manifest.ts";
 import { createTypeComparison } from "./compare-types.ts";
 
 /** The changes that an update makes to the learner's exercises. */

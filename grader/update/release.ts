@@ -4,18 +4,18 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync } from "no
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { readLiteralField } from "#engine/compiler/ast.ts";
+import { hasAnswer } from "#engine/compiler/find-todos.ts";
 import { handoutManifestFile, renumberingAdvice } from "#engine/course/chapters.ts";
+import type { FileTree } from "#engine/course/handout-manifest.ts";
+import { hashContent, readManifest } from "#engine/course/handout-manifest.ts";
 import { folders } from "#engine/course/paths.ts";
 import { joinWords } from "#lib/text";
 import { decodeText } from "#support/decode-text.ts";
 import { displayPath, isFolder } from "#support/files.ts";
 import { createFullDiskError, mentionsFullDisk } from "#support/full-disk.mjs";
+import { GitRepository, runGit } from "#support/git.ts";
 import { removePath } from "#support/move-file.mjs";
 import { UsageError } from "#support/usage-error.ts";
-import { hasAnswer } from "../handout/changed-stubs.ts";
-import { GitRepository, runGit } from "../handout/git.ts";
-import type { FileTree } from "../handout/manifest.ts";
-import { hashContent, readManifest } from "../handout/manifest.ts";
 import { listRecordedStubs } from "./plan.ts";
 
 /** A version of the course or of a handout. */

@@ -4,14 +4,14 @@ import { bundleProgram } from "#engine/build/bundle-cache.mjs";
 import { writeBackup } from "#engine/course/backups/backup-store.ts";
 import { changeWorkbook } from "#engine/course/backups/workbook-lock.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
+import type { FileTree } from "#engine/course/handout-manifest.ts";
+import { type FileHashes, hashFiles } from "#engine/course/handout-manifest.ts";
 import { folders } from "#engine/course/paths.ts";
 import { decodeText } from "#support/decode-text.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { foldFileName } from "#support/fold-file-name.ts";
+import { GitRepository } from "#support/git.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { GitRepository } from "../handout/git.ts";
-import type { FileTree } from "../handout/manifest.ts";
-import { type FileHashes, hashFiles } from "../handout/manifest.ts";
 import {
   digestFile,
   finisherFile,

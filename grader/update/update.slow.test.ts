@@ -4,12 +4,11 @@ import { pathToFileURL } from "node:url";
 import { describe, expect, test } from "vitest";
 import { changeWorkbook } from "#engine/course/backups/workbook-lock.ts";
 import { listChapters } from "#engine/course/chapters.ts";
+import { formatManifest } from "#engine/course/handout-manifest.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { formatStubFile } from "#engine/course/stub-file.ts";
 import { readOutputSync, runProcessSync } from "#support/subprocess.ts";
-import { createTestFolder } from "#support/test-folder.ts";
-import { formatManifest } from "../handout/manifest.ts";
-import { writeFiles } from "../intake/test-exports.ts";
+import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 import { readFolder } from "./release.ts";
 import {
   type CourseTexts,

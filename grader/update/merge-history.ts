@@ -4,10 +4,10 @@
  */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import type { FileTree } from "#engine/course/handout-manifest.ts";
 import { folders } from "#engine/course/paths.ts";
+import type { GitRepository } from "#support/git.ts";
 import { UsageError } from "#support/usage-error.ts";
-import type { GitRepository } from "../handout/git.ts";
-import type { FileTree } from "../handout/manifest.ts";
 import { type JournalGitChange, reflogMessage } from "./journal.ts";
 import { planUpdate, readBaseline } from "./plan.ts";
 import type { CourseRelease } from "./release.ts";

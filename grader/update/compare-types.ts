@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { tryParse } from "#engine/compiler/ast.ts";
 import { findTscCommand } from "#engine/compiler/type-check.ts";
+import type { FileTree } from "#engine/course/handout-manifest.ts";
 import { folders, projectRoot } from "#engine/course/paths.ts";
 import { removePath } from "#support/move-file.mjs";
 import { runProcessSync } from "#support/subprocess.ts";
 import { UsageError } from "#support/usage-error.ts";
-import type { FileTree } from "../handout/manifest.ts";
 
 type ExerciseTexts = ReadonlyMap<string, string>;
 
