@@ -178,7 +178,7 @@ test("a pass rechecks the earlier ones whose code has changed, which count until
   edit("b + a");
   expect(await read("grade", "90.2")).toMatch(/✓ 90\.2.*✓ 90\.1 still passes.*2 of 2 parts.*✓90/);
 
-  // The records of releases before 1.3 lack this field.
+  // A record that lacks this field can't be compared with the code.
   const store = statePath(root, "progress.json");
   const old = readFileSync(store, "utf8").replaceAll('"unwritten"', '"unknown"');
   writeFileSync(store, old);

@@ -112,7 +112,6 @@ test.each([...termPlans])(
 );
 
 test.each([
-  // These three are how release 2.0 assigned its readings.
   [
     "No week reads 08 TrueTime.",
     ["08, through 08.2", "08.1 08.2"],

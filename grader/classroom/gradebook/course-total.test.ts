@@ -367,7 +367,9 @@ test("a policy that may have the part numbers of release 1.3 is refused if that 
   await expect(assign({ "03": { parts: ["03.1"], requiredStretch: "03.8" } })).rejects.toThrow(
     "03.8 meant other work",
   );
-  await expect(assign({ "05": {} })).rejects.toThrow("05.1 meant other work");
+  await expect(assign({ "05": {} })).rejects.toThrow(
+    '05.1 meant other work. Check what it assigns against "New part numbers" in docs/upgrading.md',
+  );
   await expect(assign({ "01": {}, "05": { parts: ["05.2"] } })).resolves.toHaveProperty("gradebook");
 });
 

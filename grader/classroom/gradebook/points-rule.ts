@@ -34,7 +34,7 @@ export function assertCurrentPoints(
       "The regrade can raise or lower marks, so preview it by adding --dry-run:",
       `  ${formatCommand("class grade", [`--class=${displayPath(path) || "."}`, "--regrade"])}`,
       "",
-      'To keep the old marks instead, follow "Finishing a term on 2.0" in docs/class-reference.md, which covers 2.1 too.',
+      'To keep the old marks instead, follow "Finishing a term on an earlier release" in docs/upgrading.md.',
     ].join("\n"),
   );
 }

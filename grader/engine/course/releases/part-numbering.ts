@@ -13,4 +13,4 @@ export const renumberedParts = `02.1 02.2 02.3 03.7 03.8 05.1 07.2 07.3 07.4 07.
 /** Tells the owner of a workbook or an archive from release 1.3 what to do. */
 export const oldReleaseAdvice =
   "It has to pass through release 2.0 first, which gives the parts their new numbers. " +
-  'See "Work from release 1.3" in chapters/reference.md.';
+  'See "Work from release 1.3" in docs/upgrading.md, or if you are in a class, ask your instructor.';
