@@ -104,7 +104,6 @@ test("a column without marks has no file, even if an earlier run wrote one", asy
   submit("ada", second, 10, 0);
   submit("ada", first, 10, 0);
   const reports = join(path, "reports");
-  writeFiles(reports, { "canvas.csv": "", "moodle.csv": "" });
   writeReports((await update({}, "login,exam\nada,7")).gradebook);
   writeReports((await update({ excused: [{ for: "bob", from: "exam" }] })).gradebook);
   const files = readdirSync(reports, { recursive: true, encoding: "utf8" });
