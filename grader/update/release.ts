@@ -1,13 +1,12 @@
-/* Finds and reads the release to update to, in a git remote or in a folder. */
+/* Finds and reads the release to update to, in a git remote or on disk. */
 
-import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { readLiteralField } from "#engine/compiler/ast.ts";
 import { hasAnswer } from "#engine/compiler/find-todos.ts";
 import { handoutManifestFile, renumberingAdvice } from "#engine/course/chapters.ts";
 import type { FileTree } from "#engine/course/handout-manifest.ts";
-import { hashContent, readManifest } from "#engine/course/handout-manifest.ts";
 import { folders } from "#engine/course/paths.ts";
 import { joinWords } from "#lib/text";
 import { decodeText } from "#support/decode-text.ts";
@@ -16,31 +15,16 @@ import { createFullDiskError, mentionsFullDisk } from "#support/full-disk.mjs";
 import { GitRepository, runGit } from "#support/git.ts";
 import { removePath } from "#support/move-file.mjs";
 import { UsageError } from "#support/usage-error.ts";
+import { isGitUrl, parseGitUrl } from "./git-url.ts";
 import { listRecordedStubs } from "./plan.ts";
-
-/** A version of the course or of a handout. */
-export interface CourseRelease {
-  /** Where it came from, for messages. */
-  readonly origin: string;
-  readonly files: FileTree;
-  /** The paths of the files that are programs. */
-  readonly executables: ReadonlySet<string>;
-  /** Its commit, if it was fetched into the learner's repository. */
-  readonly commit?: string;
-}
-
-/** Returns whether a source is the address of a git repository, such as https://host/name or git@host:name. */
-export function isGitUrl(source: string): boolean {
-  // A single letter before the colon is a drive on Windows.
-  return /^[\w.@+-]{2,}:/.test(source);
-}
+import { type CourseRelease, readFolder, readTarball, readUnpackedRelease } from "./read-folder.ts";
 
 const sourceAdvice =
-  "Download and unpack the new release, and name its folder, as in `npm run update ../new-release`. " +
+  "Download the new release, and name its .tgz file or its unpacked folder, as in `npm run update ../new-release`. " +
   "Or name the course's git repository, as in `npm run update https://example.org/workbook.git`.";
 
 /**
- * Reads the release at `source`, which is a folder or a git URL. Without one, it fetches from the repository's remote.
+ * Reads the release at `source`, which is a folder, a tarball or a git URL. Without one, it fetches from the repository's remote.
  *
  * @param repository The learner's repository, if their workbook is one.
  */
@@ -58,16 +42,17 @@ export function readRelease(
       repository.run(["remote", "get-url", remote.name]),
     );
   }
-  if (isGitUrl(source))
-    return repository ? fetchRelease(repository, source, "HEAD", source) : cloneRelease(source);
+  if (isGitUrl(source)) {
+    const { url, branch } = parseGitUrl(source);
+    return repository ? fetchRelease(repository, url, branch ?? "HEAD", source) : cloneRelease(source);
+  }
+  if (source.endsWith(".tgz") && existsSync(source) && !isFolder(source)) return readTarball(resolve(source));
   const folder = findReleaseFolder(resolve(source));
   const origin = displayPath(folder) || ".";
   const other = GitRepository.tryOpen(folder);
   if (other)
     return repository ? fetchRelease(repository, folder, "HEAD", origin) : readCommit(other, "HEAD", origin);
-  const files = readHandout(folder) ?? readFolder(folder, () => true);
-  const isExecutable = (path: string) => (statSync(join(folder, path)).mode & 0o100) !== 0;
-  return { origin, files, executables: new Set([...files.keys()].filter(isExecutable)) };
+  return readUnpackedRelease(folder, origin);
 }
 
 /** In a fork, releases come from the remote `upstream`. Otherwise they come from where `git pull` would look. */
@@ -84,16 +69,21 @@ function findRemote(repository: GitRepository): { name: string; ref: string } | 
 }
 
 function fetchRelease(repository: GitRepository, remote: string, ref: string, origin: string): CourseRelease {
-  download(origin, () => repository.run(["fetch", "--quiet", "--no-tags", remote, ref]));
+  download(origin, () => repository.run(["fetch", "--quiet", "--no-tags", "--", remote, ref]));
   const commit = repository.run(["rev-parse", "FETCH_HEAD^{commit}"]);
   return { ...readCommit(repository, commit, origin), commit };
 }
 
-function cloneRelease(url: string): CourseRelease {
+function cloneRelease(source: string): CourseRelease {
+  const { url, branch } = parseGitUrl(source);
   const folder = mkdtempSync(join(tmpdir(), "workbook-release-"));
   try {
-    download(url, () => runGit(folder, ["clone", "--quiet", "--no-checkout", "--depth=1", url, "."]));
-    return readCommit(new GitRepository(folder), "HEAD", url);
+    download(source, () => {
+      runGit(folder, ["init", "--quiet"]);
+      runGit(folder, ["fetch", "--quiet", "--no-tags", "--depth=1", "--", url, branch ?? "HEAD"]);
+      runGit(folder, ["update-ref", "HEAD", "FETCH_HEAD^{commit}"]);
+    });
+    return readCommit(new GitRepository(folder), "HEAD", source);
   } finally {
     removePath(folder);
   }
@@ -142,45 +132,6 @@ function findReleaseFolder(path: string): string {
   const isCourse = (folder: string) => existsSync(join(folder, folders.grader, "cli.mjs"));
   const inner = readdirSync(path).map((name) => join(path, name));
   return isCourse(path) || inner.filter(isCourse).length !== 1 ? path : (inner.find(isCourse) as string);
-}
-
-/** Reads the handout in `folder`, or returns undefined if it isn't one. Throws if a file differs from the manifest. */
-function readHandout(folder: string): FileTree | undefined {
-  const manifest = readManifest(folder);
-  if (!manifest) return undefined;
-  const files = readFolder(
-    folder,
-    (path) => path === handoutManifestFile || Object.hasOwn(manifest.files, path),
-  );
-  for (const [path, hash] of Object.entries(manifest.files)) {
-    const content = files.get(path);
-    if (!content || hashContent(content) !== hash)
-      throw new UsageError(
-        `${displayPath(join(folder, path))} has changed since it was handed out. Unpack the handout again.`,
-      );
-  }
-  return files;
-}
-
-const toolFolders = [".git", "node_modules", folders.state];
-
-/** Reads the wanted files under `root`, by relative path. */
-export function readFolder(root: string, isWanted: (path: string) => boolean): Map<string, Buffer> {
-  const files = new Map<string, Buffer>();
-  const visit = (prefix: string) => {
-    for (const entry of readdirSync(join(root, prefix), { withFileTypes: true })) {
-      const path = prefix + entry.name;
-      if (toolFolders.includes(entry.name)) continue;
-      // A learner may keep their exercises elsewhere, behind a link. Other links could lead anywhere.
-      const isFollowed =
-        entry.isSymbolicLink() && new RegExp(`^${folders.exercises}(/[^/]+){0,2}$`).test(path);
-      const target = isFollowed ? statSync(join(root, path), { throwIfNoEntry: false }) : entry;
-      if (target?.isDirectory()) visit(`${path}/`);
-      else if (target?.isFile() && isWanted(path)) files.set(path, readFileSync(join(root, path)));
-    }
-  };
-  visit("");
-  return files;
 }
 
 /**

@@ -9,7 +9,7 @@ import { projectRoot } from "#engine/course/paths.ts";
 import { formatStubFile } from "#engine/course/stub-file.ts";
 import { readOutputSync, runProcessSync } from "#support/subprocess.ts";
 import { createTestFolder, writeFiles } from "#support/test-folder.ts";
-import { readFolder } from "./release.ts";
+import { readFolder } from "./read-folder.ts";
 import {
   type CourseTexts,
   chapterFolder,

@@ -5,13 +5,13 @@ import { writeBackup } from "#engine/course/backups/backup-store.ts";
 import { changeWorkbook } from "#engine/course/backups/workbook-lock.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
 import type { FileTree } from "#engine/course/handout-manifest.ts";
-import { type FileHashes, hashFiles } from "#engine/course/handout-manifest.ts";
 import { folders } from "#engine/course/paths.ts";
 import { decodeText } from "#support/decode-text.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { foldFileName } from "#support/fold-file-name.ts";
 import { GitRepository } from "#support/git.ts";
 import { UsageError } from "#support/usage-error.ts";
+import { isGitUrl, parseGitUrl } from "./git-url.ts";
 import {
   digestFile,
   finisherFile,
@@ -23,21 +23,14 @@ import {
 import { isStubPath } from "./merge-exercises.ts";
 import { assertGitIsIdle, findBases, prepareHistory } from "./merge-history.ts";
 import { isBaselinePath, isRelevantPath, planUpdate, readBaseline, type UpdatePlan } from "./plan.ts";
-import { assertIsSuccessor, type CourseRelease, isGitUrl, readFolder, readRelease } from "./release.ts";
+import { type CourseRelease, readFolder } from "./read-folder.ts";
+import { formatRecord, readRecord, recordFile } from "./record.ts";
+import { assertIsSuccessor, readRelease } from "./release.ts";
 import { formatSkippedChanges, formatSummary, skippedChangesFile } from "./summary.ts";
-
-/** The path at which an update that doesn't go through git leaves a `ReleaseRecord`. */
-const recordFile = `${folders.state}/release.json`;
-
-/** Lets the next update tell the learner's edits from ours, and find the next release. */
-interface ReleaseRecord {
-  readonly files: FileHashes;
-  readonly url?: string | undefined;
-}
 
 /** The options of `updateWorkbook`. */
 export interface UpdateOptions {
-  /** A folder, a git URL, or a release that is already in memory. The default is where the workbook came from. */
+  /** A folder, a tarball, a git URL, or a release that is already in memory. The default is where the workbook came from. */
   readonly source?: string | CourseRelease | undefined;
   readonly isDryRun?: boolean | undefined;
   /** The time that names the backup. */
@@ -77,17 +70,18 @@ export async function prepareUpdate(
   const baseline = readBaseline(readFolder(root, isBaselinePath), installed?.files, record?.files);
   const isCurrent = installed !== undefined && installed.commit === release.commit;
   if (!isCurrent) assertIsSuccessor(root, release, baseline.stubs);
-  const rememberUrl = () => (repository && url && !isDryRun ? addUpstream(repository, url) : []);
+  // A git remote can't name a branch, so such an address stays in the record.
+  const isRemote = repository && url !== undefined && parseGitUrl(url).branch === undefined;
+  const rememberUrl = () => (isRemote && !isDryRun ? addUpstream(repository, parseGitUrl(url).url) : []);
   const upToDate = `Already up to date with ${release.origin}.`;
   const forkAdvice = "If that is your own fork, name the course's repository once: npm run update URL";
   if (isCurrent)
     return [upToDate, ...(location === undefined && !hasUpstream(repository) ? [forkAdvice] : rememberUrl())];
   const files = readFolder(root, (path) => isRelevantPath(path, baseline, release.files));
   const plan = planUpdate(files, baseline, release.files);
-  const isRecorded = release.commit === undefined && !release.files.has(handoutManifestFile);
-  const newRecord = isRecorded
-    ? Buffer.from(JSON.stringify({ files: hashFiles(release.files), url: url ?? record?.url }))
-    : undefined;
+  const recordedUrl = isRemote ? undefined : (url ?? record?.url);
+  const needsHashes = release.commit === undefined && !release.files.has(handoutManifestFile);
+  const newRecord = needsHashes || recordedUrl ? formatRecord(release.files, recordedUrl) : undefined;
   if (plan.changes.size + plan.skipped.size === 0 && release.commit === undefined) {
     if (newRecord && !isDryRun) writeFileAtomic(join(root, recordFile), newRecord);
     return [upToDate, ...rememberUrl()];
@@ -115,11 +109,6 @@ export async function prepareUpdate(
   const changes = new Map([...plan.changes, [recordFile, newRecord]]);
   await writeJournal(root, files, changes, release, { git: history?.change, backupFolder, summary });
   return undefined;
-}
-
-function readRecord(root: string): ReleaseRecord | undefined {
-  const path = join(root, recordFile);
-  return existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : undefined;
 }
 
 function hasUpstream(repository: GitRepository | undefined): boolean {

@@ -105,7 +105,7 @@ export const commands = {
   update: {
     audience: "learner",
     bundled: true,
-    args: "[FOLDER | URL]",
+    args: "[FOLDER | TARBALL | URL]",
     summary: "Takes a new release, and merges its stubs with your work after backing it up.",
     exitStatus: "0 the workbook is up to date, 2 it could not be updated.",
   },

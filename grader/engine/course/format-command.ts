@@ -12,15 +12,15 @@ export const npmOwnedFlags: readonly string[] = ["help", "json", "save"];
  * formatCommand("grade", ["05", "--against=my code"]); // npm run grade 05 -- --against="my code"
  */
 export function formatCommand(command: string, args: readonly string[]): string {
-  const positionals = args.filter((arg) => !arg.startsWith("--")).map(quote);
+  const positionals = args.filter((arg) => !arg.startsWith("--")).map(quoteWord);
   const flags = args.filter((arg) => arg.startsWith("--"));
   const needsQuotes = flags.some((flag) => npmOwnedFlags.includes(flag.slice(2).replace(/=.*/s, "")));
   const separator = flags.length === 0 ? [] : [needsQuotes ? '"--"' : "--"];
-  const quotedFlags = flags.map((flag) => flag.replace(/(?<==).*/s, quote));
+  const quotedFlags = flags.map((flag) => flag.replace(/(?<==).*/s, quoteWord));
   return ["npm run", command, ...positionals, ...separator, ...quotedFlags].join(" ");
 }
 
 /** Quotes a word if necessary. Double quotes are the only kind that cmd.exe understands. */
-function quote(word: string): string {
+export function quoteWord(word: string): string {
   return /^[\w./:=+-]+$/.test(word) ? word : `"${word}"`;
 }

@@ -1,0 +1,24 @@
+/* Reads the address of a git repository, as git writes it or as npm does. */
+
+/** The hosts that npm abbreviates, as in github:owner/name. */
+const npmHosts: ReadonlyMap<string, string> = new Map([
+  ["github", "github.com"],
+  ["gitlab", "gitlab.com"],
+  ["bitbucket", "bitbucket.org"],
+]);
+
+/** Returns whether a source is the address of a git repository, such as https://host/name or git@host:name. */
+export function isGitUrl(source: string): boolean {
+  // A single letter before the colon is a drive on Windows.
+  return /^[\w.@+-]{2,}:/.test(source);
+}
+
+/** Splits an address such as git+https://host/name#handout into the URL that git takes, and the branch or tag. */
+export function parseGitUrl(source: string): { url: string; branch: string | undefined } {
+  const [, address = "", branch] = /^(?:git\+)?([^#]*)(?:#(.+))?/.exec(source) ?? [];
+  const [, scheme = "", path] = /^(\w+):(.*)/.exec(address) ?? [];
+  const host = npmHosts.get(scheme);
+  // Only npm allows a path after a colon in an ssh:// URL. Git takes that form without the scheme.
+  const url = host ? `https://${host}/${path}` : address.replace(/^ssh:\/\/(?=[^/:]+:(?!\d+\/))/, "");
+  return { url, branch };
+}
