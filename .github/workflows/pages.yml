@@ -29,8 +29,8 @@ jobs:
       - run: npm ci
       - id: pages
         uses: actions/configure-pages@v6
-      # For a class, remove --with-solution, which publishes our code for the last hints and the SQL console.
-      - run: npm run class book -- --with-solution --url=${{ steps.pages.outputs.base_url }}
+      # The last hints and the SQL console need the solutions, which a class must not get.
+      - run: npm run class book -- ${{ vars.PUBLISH_SOLUTIONS == 'true' && '--with-solution' || '' }} --url=${{ steps.pages.outputs.base_url }}
       - run: npm run build:api
       - run: cp -r .workbook/api .workbook/book/api
       - uses: actions/upload-pages-artifact@v5

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-/* The program that npx runs. Old versions of Node must be able to parse this file and its static imports. */
-import "../engine/build/check-node.mjs";
+/* The program that npx runs. Versions of Node that are too old must be able to parse this file and its static imports. */
+import "#engine/build/check-node.mjs";
 
 async function main() {
   const { registerTypeScript } = await import("#engine/build/typescript-loader.mjs");

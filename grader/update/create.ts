@@ -2,6 +2,8 @@
 
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
+import { bookArchiveFile } from "#engine/course/book-archive.ts";
+import { handoutManifestFile } from "#engine/course/chapters.ts";
 import { quoteWord } from "#engine/course/format-command.ts";
 import { describeFileProblem } from "#support/file-problem.mjs";
 import { isFolder } from "#support/files.ts";
@@ -33,10 +35,9 @@ export function runCreate(packageFolder: string, args: readonly string[]): numbe
             ? "It is a workbook already. To get a new release, run `npm run update` there."
             : "Name a new folder, or an empty one."),
       );
-    writeWorkbook(folder, readUnpackedRelease(packageFolder, "the package"), findGitUrl(packageFolder));
-    // A handout without suites has no book.
-    const { scripts } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
-    const hasBook = scripts.start !== undefined;
+    const release = readUnpackedRelease(packageFolder, "the package");
+    writeWorkbook(folder, release, findGitUrl(packageFolder));
+    const hasBook = !release.files.has(handoutManifestFile) || release.files.has(bookArchiveFile);
     console.log("Your workbook is ready. To begin, type:");
     if (relative("", folder) !== "") console.log(`  cd ${quoteWord(name)}`);
     console.log(hasBook ? "  npm start" : "  npm run grade");

@@ -8,8 +8,8 @@ import { fingerprintCode, tryParse } from "#engine/compiler/ast.ts";
 import { type MergeScope, renameImport, type StubChange } from "#engine/compiler/merge-stub.ts";
 import { mergeWork } from "#engine/compiler/merge-work.ts";
 import { encodeLike } from "#engine/course/backups/encode-like.ts";
-import type { FileTree } from "#engine/course/handout-manifest.ts";
 import { folders } from "#engine/course/paths.ts";
+import type { FileTree } from "#engine/course/releases/handout-manifest.ts";
 import { decodeText } from "#support/decode-text.ts";
 import { createTypeComparison } from "./compare-types.ts";
 

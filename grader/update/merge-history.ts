@@ -4,13 +4,13 @@
  */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import type { FileTree } from "#engine/course/handout-manifest.ts";
 import { folders } from "#engine/course/paths.ts";
-import type { GitRepository } from "#support/git.ts";
+import type { FileTree } from "#engine/course/releases/handout-manifest.ts";
 import { UsageError } from "#support/usage-error.ts";
+import type { GitRepository } from "./git.ts";
 import { type JournalGitChange, reflogMessage } from "./journal.ts";
 import { planUpdate, readBaseline } from "./plan.ts";
-import type { CourseRelease } from "./release.ts";
+import type { CourseRelease } from "./read-folder.ts";
 
 /** The last commit that the learner shares with a release. */
 export interface SharedCommit {

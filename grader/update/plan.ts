@@ -1,8 +1,13 @@
 /* Decides what an update does to each file. It writes nothing, so it serves a folder, git's index and a commit alike. */
 import { handoutManifestFile } from "#engine/course/chapters.ts";
-import type { FileTree } from "#engine/course/handout-manifest.ts";
-import { type FileHashes, hashContent, hashFiles, parseManifest } from "#engine/course/handout-manifest.ts";
 import { folders } from "#engine/course/paths.ts";
+import type { FileTree } from "#engine/course/releases/handout-manifest.ts";
+import {
+  type FileHashes,
+  hashContent,
+  hashFiles,
+  parseManifest,
+} from "#engine/course/releases/handout-manifest.ts";
 import { joinStubLines } from "#engine/course/stub-file.ts";
 import { decodeText } from "#support/decode-text.ts";
 import { type ExerciseMerge, isStubPath, mergeExercises } from "./merge-exercises.ts";

@@ -2,8 +2,8 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type FileHashes, type FileTree, hashFiles } from "#engine/course/handout-manifest.ts";
 import { folders } from "#engine/course/paths.ts";
+import { type FileHashes, type FileTree, hashFiles } from "#engine/course/releases/handout-manifest.ts";
 
 /** The path of a workbook's `ReleaseRecord`. */
 export const recordFile = `${folders.state}/release.json`;

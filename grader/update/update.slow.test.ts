@@ -1,15 +1,16 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { changeWorkbook } from "#engine/course/backups/workbook-lock.ts";
 import { listChapters } from "#engine/course/chapters.ts";
-import { formatManifest } from "#engine/course/handout-manifest.ts";
 import { projectRoot } from "#engine/course/paths.ts";
+import { formatManifest } from "#engine/course/releases/handout-manifest.ts";
 import { formatStubFile } from "#engine/course/stub-file.ts";
 import { readOutputSync, runProcessSync } from "#support/subprocess.ts";
 import { createTestFolder, writeFiles } from "#support/test-folder.ts";
-import { readFolder } from "./read-folder.ts";
+import { runCreate } from "./create.ts";
+import { packedCopies, readFolder } from "./read-folder.ts";
 import {
   type CourseTexts,
   chapterFolder,
@@ -192,6 +193,91 @@ describe("in git", () => {
     git(root, "remote", "remove", "origin");
     await expect(update(root)).rejects.toThrow("has no git remote");
     expect(readAll(root)).toEqual(getRelease(1));
+  });
+});
+
+describe("a workbook that npx made", () => {
+  function getPackedRelease(n: number, isHandout = false): CourseTexts {
+    const files: Record<string, string> = { ...getRelease(n), "package-lock.json": `{ "release": ${n} }` };
+    for (const [path, copy] of packedCopies) files[copy] = files[path] as string;
+    return isHandout ? asHandout(files) : files;
+  }
+
+  /** Puts what npm would pack into `folder`. */
+  function pack(folder: string, files: CourseTexts): string {
+    return writeFiles(
+      folder,
+      Object.fromEntries(Object.entries(files).filter(([path]) => !packedCopies.has(path))),
+    );
+  }
+
+  /** Runs the command as if npx had installed the files from `source`, and returns its status and its output. */
+  function create(files: CourseTexts, source: string, ...args: string[]): [number, string] {
+    const cache = createFolder({ "package.json": JSON.stringify({ dependencies: { workbook: source } }) });
+    const lines: string[] = [];
+    for (const stream of ["log", "error"] as const) {
+      const spy = vi.spyOn(console, stream).mockImplementation((line) => lines.push(line));
+      onTestFinished(() => spy.mockRestore());
+    }
+    return [runCreate(pack(join(cache, "node_modules/workbook"), files), args), lines.join("\n")];
+  }
+
+  test.each([
+    ["the course", false, "npm start"],
+    ["a handout without a book", true, "npm run grade"],
+  ])("from a tarball of %s is whole, and takes the next tarball", async (_, isHandout, command) => {
+    const root = join(createFolder(), "new/mon café");
+    const [status, output] = create(getPackedRelease(1, isHandout), "file:a.tgz", root);
+    expect([status, ...output.split("\n").slice(1)]).toEqual([0, `  cd "${root}"`, `  ${command}`]);
+    expect(readAll(root)).toEqual(getPackedRelease(1, isHandout));
+
+    writeFiles(root, { ...getWork(1), ...ownFiles });
+    const downloads = createFolder({ "broken.tgz": "Not a tarball." });
+    pack(join(downloads, "package"), getPackedRelease(2, isHandout));
+    readOutputSync("tar", ["-czf", "next.tgz", "package"], { cwd: downloads });
+    await expect(update(root, join(downloads, "broken.tgz"))).rejects.toThrow("tar can't unpack");
+    await update(root, join(downloads, "next.tgz"));
+    expect(readAll(root)).toEqual({ ...getPackedRelease(2, isHandout), ...getWork(2), ...ownFiles });
+  });
+
+  test.each([
+    ["the course", false, false],
+    ["a handout", true, false],
+    ["a handout, once it is a repository,", true, true],
+  ])("from a git branch of %s keeps following that branch", async (_, isHandout, isRepository) => {
+    const course = commit(createFolder({ "other.md": "The main branch.\n" }));
+    const publishOnBranch = (n: number) => {
+      git(course, "checkout", "--quiet", ...(n === 2 ? ["-b"] : []), "term");
+      publish(course, getPackedRelease(n, isHandout));
+      git(course, "checkout", "--quiet", "-");
+    };
+    const root = createFolder();
+    create(getPackedRelease(1, isHandout), `git+${pathToFileURL(course)}#term`, root);
+    writeFiles(root, getWork(1));
+    if (isRepository) commit(root);
+    for (const n of [2, 3]) {
+      publishOnBranch(n);
+      await update(root);
+      expect(readAll(root)).toEqual({ ...getPackedRelease(n, isHandout), ...getWork(n) });
+    }
+  });
+
+  test("needs one folder that is new or looks empty, and changes nothing otherwise", () => {
+    const files = getPackedRelease(1);
+    const root = createFolder({ "notes.md": "Mine.\n" });
+    const cases: [string[], string][] = [
+      [[], "End the command with one name"],
+      [["--help"], "End the command with one name"],
+      [[join(root, "my"), "workbook"], "put it in double quotes"],
+      [[root], "isn't an empty folder"],
+      [[join(root, "notes.md")], "isn't an empty folder"],
+      [[join(root, "notes.md/inside")], "can't be made there"],
+      [[createFolder(files)], "run `npm run update` there"],
+    ];
+    for (const [args, message] of cases)
+      expect(create(files, "file:a.tgz", ...args)).toEqual([2, expect.stringContaining(message)]);
+    expect(readAll(root)).toEqual({ "notes.md": "Mine.\n" });
+    expect(create(files, "file:a.tgz", createFolder({ ".DS_Store": "" }))[0]).toBe(0);
   });
 });
 

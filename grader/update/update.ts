@@ -4,13 +4,13 @@ import { bundleProgram } from "#engine/build/bundle-cache.mjs";
 import { writeBackup } from "#engine/course/backups/backup-store.ts";
 import { changeWorkbook } from "#engine/course/backups/workbook-lock.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
-import type { FileTree } from "#engine/course/handout-manifest.ts";
 import { folders } from "#engine/course/paths.ts";
+import type { FileTree } from "#engine/course/releases/handout-manifest.ts";
 import { decodeText } from "#support/decode-text.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { foldFileName } from "#support/fold-file-name.ts";
-import { GitRepository } from "#support/git.ts";
 import { UsageError } from "#support/usage-error.ts";
+import { GitRepository } from "./git.ts";
 import { isGitUrl, parseGitUrl } from "./git-url.ts";
 import {
   digestFile,

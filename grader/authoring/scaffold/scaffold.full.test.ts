@@ -6,10 +6,10 @@ import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { copyProject, gradeCode } from "#book/server/test-checkout.ts";
 import { exercisePath, projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
-import { runGit } from "#support/git.ts";
 import { runProcessSync, Subprocess } from "#support/subprocess.ts";
 import { waitForOutput } from "#support/test-children.ts";
 import { createTestFolder } from "#support/test-folder.ts";
+import { runGit } from "#update/git.ts";
 
 const slug = "77-id-manager";
 const folder = createTestFolder();

@@ -132,6 +132,13 @@ describe.skipIf(skipReason !== undefined)("on Windows", () => {
     expect(existsSync(machine.coursePath("solutions/problems"))).toBe(false);
   });
 
+  test("the program that npx runs fills a folder whose name has a space and an accent", async () => {
+    await run('node grader\\update\\create-main.mjs "..\\mon café"', 0);
+    expect(readFileSync(machine.coursePath(`../mon café/${exercise}`), "utf8")).toBe(
+      readFileSync(machine.coursePath(exercise), "utf8"),
+    );
+  });
+
   test("check:history finds a stale read in a file that PowerShell wrote", async () => {
     const rows = [
       { client: "a", input: { type: "put", key: "x", value: 1 }, from: 0, to: 4 },

@@ -151,3 +151,15 @@ test("rejects a checked-out branch, a foreign commit, and a leak in the files or
   git(course, "update-ref", "refs/heads/handout", before);
   await expect(updateBranches(tempFolder)).rejects.toThrow("there may be no repository");
 });
+
+test("a chapter is released only by name, once the branch exists", async () => {
+  const gradual = join(tempFolder, "gradual");
+  git(tempFolder, "clone", "--quiet", "--single-branch", course, gradual);
+  const release = (chapters?: string) =>
+    branches.updateBranches(gradual, { chapters }, async () => Buffer.from("a book"));
+  const [first] = await release("01,02");
+  await expect(release()).rejects.toThrow(/would release 03, 04, .* --chapters="01,02"/);
+  expect(git(gradual, "rev-parse", "refs/heads/handout")).toBe(first?.commit);
+  await release("01,02,03");
+  expect(git(gradual, "log", "--format=%s", "-1", "handout")).toBe("Handout for chapters 01, 02, 03");
+});

@@ -1,11 +1,12 @@
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
-import { listChapters } from "#engine/course/chapters.ts";
+import { handoutManifestFile, listChapters } from "#engine/course/chapters.ts";
 import { folders, statePath } from "#engine/course/paths.ts";
+import { parseManifest } from "#engine/course/releases/handout-manifest.ts";
 import { joinWords } from "#lib/text";
-import { type GitEntries, type GitEntry, GitRepository } from "#support/git.ts";
 import { removePath } from "#support/move-file.mjs";
 import { UsageError } from "#support/usage-error.ts";
+import { type GitEntries, type GitEntry, GitRepository } from "#update/git.ts";
 import { buildBookArchive } from "./book.ts";
 import { buildHandout } from "./build.ts";
 import { checkGeneratedFiles } from "./check-generated.ts";
@@ -41,6 +42,7 @@ export async function updateBranches(
   try {
     repository.exportCommit(source, folder);
     const options = { ...(await selectCommittedWork(root, folder, selection)), suites: "sealed" } as const;
+    if (selection.chapters === undefined) assertNoNewChapters(repository, options.chapters);
     const notes = await checkGeneratedFiles(folder, options.chapters, "Then commit, and build again.");
     const secrets = collectSecretLines(folder, options.suites, root);
     const tree = await buildHandout(folder, options, await buildBook(folder, options, secrets), secrets);
@@ -81,6 +83,20 @@ async function selectCommittedWork(root: string, exported: string, selection: Ha
         "Add the new files with `git add`, commit them, and build again.",
     );
   }
+}
+
+/** A chapter stays in the branch's history for good, so forgetting an option must not release one. */
+function assertNoNewChapters(repository: GitRepository, chapters: readonly string[]): void {
+  const tip = repository.findTip("handout");
+  if (tip === undefined) return;
+  const released = parseManifest(repository.run(["show", `${tip}:${handoutManifestFile}`])).chapters;
+  const listNumbers = (slugs: readonly string[]) => slugs.map((slug) => slug.slice(0, 2));
+  const added = chapters.filter((slug) => !released.includes(slug));
+  if (added.length > 0)
+    throw new UsageError(
+      `Nothing was changed, because this would release ${joinWords(listNumbers(added))}, which the branch handout doesn't have yet. ` +
+        `Name all the chapters that students should get, and pass --class again if you did before. They now have --chapters="${listNumbers(released)}".`,
+    );
 }
 
 /** Throws if the branch is checked out, or if it has a commit that this command didn't create. */

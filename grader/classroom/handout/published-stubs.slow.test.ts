@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { runGit } from "#support/git.ts";
 import { createTestFolder, writeFiles } from "#support/test-folder.ts";
+import { runGit } from "#update/git.ts";
 import { listPublishedStubs } from "./published-stubs.ts";
 
 const todo = 'todo("01.1")';

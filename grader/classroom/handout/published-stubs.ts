@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { countTodos } from "#engine/compiler/find-todos.ts";
 import { folders } from "#engine/course/paths.ts";
 import { joinStubLines } from "#engine/course/stub-file.ts";
-import { GitRepository } from "#support/git.ts";
+import { GitRepository } from "#update/git.ts";
 import { hashStub, releasedStubs } from "../intake/released-stubs.ts";
 
 /** The distinct texts of each stub, oldest first, by a name such as "08-clocks/vector.ts". */

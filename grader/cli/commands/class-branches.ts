@@ -1,7 +1,7 @@
 import { type BranchUpdate, updateBranches } from "#classroom/handout/branches.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { pluralize } from "#lib/text";
-import { GitRepository } from "#support/git.ts";
+import { GitRepository } from "#update/git.ts";
 import { parseArguments } from "../args.ts";
 import { selectionFlags } from "./class-handout.ts";
 

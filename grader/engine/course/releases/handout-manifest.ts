@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { UsageError } from "#support/usage-error.ts";
-import { handoutManifestFile, type SuiteMode } from "./chapters.ts";
+import { handoutManifestFile, type SuiteMode } from "../chapters.ts";
 
 /** Maps relative paths, such as "lib/sim/index.ts", to file contents. */
 export type FileTree = ReadonlyMap<string, Buffer>;

@@ -1,9 +1,9 @@
 import { existsSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { removePath } from "./move-file.mjs";
-import { runProcessSync } from "./subprocess.ts";
-import { UsageError } from "./usage-error.ts";
+import { removePath } from "#support/move-file.mjs";
+import { runProcessSync } from "#support/subprocess.ts";
+import { UsageError } from "#support/usage-error.ts";
 
 /** A file in a git tree: its mode and the ID of its blob. */
 export interface GitEntry {
