@@ -95,7 +95,8 @@ function assertNoNewChapters(repository: GitRepository, chapters: readonly strin
   if (added.length > 0)
     throw new UsageError(
       `Nothing was changed, because this would release ${joinWords(listNumbers(added))}, which the branch handout doesn't have yet. ` +
-        `Name all the chapters that students should get, and pass --class again if you did before. They now have --chapters="${listNumbers(released)}".`,
+        "Name all the chapters that students should get, and pass --class again if you did before. " +
+        `They now have --chapters="${listNumbers(released)}".`,
     );
 }
 
