@@ -12,9 +12,9 @@ import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import type { CoursePart } from "../pages/course.ts";
 import { readProgress } from "./progress-store.ts";
 
-/** Returns the JSON that the document embeds under an ID, or undefined if it has none. */
+/** Returns the JSON that the document embeds under an ID, or undefined if it has none. Stills are drawn without a document. */
 export const readEmbedded = (id: string) =>
-  JSON.parse(document.getElementById(id)?.textContent ?? "null") ?? undefined;
+  JSON.parse(globalThis.document?.getElementById(id)?.textContent ?? "null") ?? undefined;
 
 /** The parts of each page of the book, by its name. */
 export const course: { readonly [chapter: string]: readonly CoursePart[] } = readEmbedded("course") ?? {};

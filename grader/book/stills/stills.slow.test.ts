@@ -1,9 +1,11 @@
-import { expect, test } from "vitest";
+import { expect, inject, test } from "vitest";
 import { listChapters } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { updateStills } from "./generate.ts";
 
-test.each(listChapters(projectRoot))(
+const chapters = listChapters(projectRoot);
+
+test.each(inject("tier") === "full" ? chapters : chapters.slice(0, 1))(
   "the stills of %s are up to date",
   { timeout: 300_000 },
   async (slug) => {
