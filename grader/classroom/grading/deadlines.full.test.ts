@@ -28,9 +28,9 @@ describeConfined("two weeks of a class", () => {
   test("each student gets two marks and two feedback files, which match a calculation by hand", async () => {
     const course = new TestClass(policy, "login,name,id\nada,Ada,1\nbob,Bob,2\ncy,Cy,3");
     onTestFinished(() => course.close());
-    const grade = async (args: string) => {
+    const grade = async (args: string, expectedStatus = 0) => {
       const { status, output } = await course.run(`class grade --class=class ${args}`);
-      expect(status, output).toBe(0);
+      expect(status, output).toBe(expectedStatus);
       return output;
     };
     const upload = (folder: string, name: string, work: Record<number, Record<string, string>>) => {
@@ -55,9 +55,13 @@ describeConfined("two weeks of a class", () => {
       "class/reports/canvas/90-counter.csv",
       "Student,ID,SIS User ID,SIS Login ID,Section,90 Counter\r\n",
     );
-    expect(await grade("week2 --chapters=91b,92")).toMatch(
-      /no longer exported:\s+90 Counter\s+If you imported/,
+    // Without their times, these uploads might have come early enough to raise 91a.
+    expect(await grade("week2 --chapters=91b,92", 2)).toMatch(
+      /no longer exported:\s+90 Counter\s+If you imported.*2 marks are held.*bob and cy/s,
     );
+    const times = ["ada", "bob", "cy"].map((login) => `${login},2024-02-08T12:00:00Z`);
+    course.write("times.csv", ["login,time", ...times].join("\n"));
+    await grade("week2 --chapters=91b,92 --times=times.csv");
 
     const expected = {
       // Bob keeps his punctual 10/15 × 20, and repairs 91a three days late: 13.33 + 70% × 15.
