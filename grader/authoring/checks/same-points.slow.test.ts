@@ -41,6 +41,33 @@ const lamportCases: { [name: string]: Case } = {
     top: "function Late() {} Late.prototype = Object.create(Error.prototype); Late.prototype.constructor = Late;",
   },
   "the constructor of an array replaced": { edit: inClock("Object.assign([], { constructor: Array });") },
+  "an array, a Map and an iterator as tables, with keys in variables": {
+    edit: inClock(`for (const key of ["constructor", "next", Symbol.iterator])
+      for (const create of [() => [], () => new Map(), () => [].keys()]) {
+        const tables = [create(), create(), create(), create()];
+        tables[0][key] = 1;
+        [tables[1][key]] = [1];
+        tables[2] = Object.assign(tables[2], Object.fromEntries([[key, 1]]));
+        Reflect.set(tables[3], key, 1);
+        if (tables.some((table) => table[key] !== 1)) time = NaN;
+      }`),
+  },
+  "a key that a built-in lacks deleted from it": {
+    edit: inClock('const table = {}; delete table["constructor"].n;'),
+  },
+  "a built-in replaced and restored": {
+    top: "function swap(owner, key) { const old = owner[key]; owner[key] = () => 0; owner[key] = old; }",
+    edit: inClock('swap(Array.prototype, "at");'),
+    error: 'changed the property "at" of a built-in',
+  },
+  "a built-in extended and restored": {
+    edit: inClock("const p = Map.prototype; p.last ??= 1; delete p.last;"),
+    error: changed,
+  },
+  "a library replaced and restored while loading": {
+    top: 'import { Stream } from "#lib/random"; const p = Stream.prototype, { int } = p; Object.assign(p, { int: 1 }, { int });',
+    error: changed,
+  },
   "a built-in extended while loading": { top: "const p = Array.prototype; p.last = 1;", error: changed },
   "a built-in replaced in a call": {
     edit: inClock("const p = Object.getPrototypeOf([]); p.at = () => 0;"),

@@ -15,6 +15,7 @@ import type {
   SubmissionSource,
 } from "./submission.ts";
 import { findCostProbes } from "./transforms/cost-probes.ts";
+import { guardWrites, writeGuardPrologue } from "./transforms/guard-writes.ts";
 import { describeFunctions, insertProbes } from "./transforms/insert-probes.ts";
 import { instrument, instrumentationPrologue } from "./transforms/instrument.ts";
 import { rewriteModuleSyntax } from "./transforms/rewrite-modules.ts";
@@ -151,7 +152,7 @@ export function generateCode(
   insertTodoLocations(code, tree, path);
   // The block lets the file declare names that the loader also provides, such as `console`.
   code
-    .prepend(`${instrumentationPrologue}{${prologue}`)
+    .prepend(`${instrumentationPrologue}${writeGuardPrologue}{${prologue}`)
     .append(`\n${valueless ? generateStateReturn(tree) : ""}}`);
   return { ...findCostProbes(code, tree), imports, locations, canCatch: canCatch(tree) };
 }
@@ -174,7 +175,7 @@ function generateCheckedCode(
 ): GeneratedCode {
   const javaScript = stripTypes(source);
   try {
-    const generated = generateCode(transform(javaScript), path, valueless);
+    const generated = generateCode(guardWrites(transform(javaScript)), path, valueless);
     new Function(`"use strict"; () => { ${generated.code} }`);
     return generated;
   } catch (cause) {

@@ -142,8 +142,8 @@ const assignsToLeft = createTypeGuard(
   "ForOfStatement",
 );
 
-/** Returns whether a variable is the target of an assignment, an update, a destructuring pattern or a loop. */
-function isAssigned(node: AstNode, parent: AstNode, grandparent: AstNode | undefined): boolean {
+/** Returns whether an expression is the target of an assignment, an update, a destructuring pattern or a loop. */
+export function isAssigned(node: AstNode, parent: AstNode, grandparent: AstNode | undefined): boolean {
   if (parent.type === "Property") return grandparent?.type === "ObjectPattern" && parent.value === node;
   if (assignsToLeft(parent)) return parent.left === node;
   return /^(UpdateExpression|ArrayPattern|RestElement)$/.test(parent.type);

@@ -6,11 +6,12 @@
 
 import { types } from "node:util";
 import { engineGlobals } from "#engine/compiler/built-ins.ts";
-import type { CompiledSubmission } from "#engine/compiler/submission.ts";
 import { installTraps } from "#lib/sim";
 import { canonicalizeDataViews } from "../worker/float-arrays.ts";
 import { listHiddenIntrinsics } from "../worker/intrinsics-check.ts";
+import { NativeProxy } from "../worker/metering/cost-rules.ts";
 import { createSafeGlobals, deleteRemovedMembers } from "../worker/safe-globals.ts";
+import { isStructuralKey, setOverriding, structuralKeys } from "../worker/write-target.ts";
 
 const frozen = new WeakSet<object>();
 
@@ -42,8 +43,8 @@ export function freezeTransitively(...roots: unknown[]): void {
  *
  * @param keepsNodeGlobals Leaves `process` and the like in place, so that tests can attack the defenses behind this one.
  */
-export function harden({ files }: CompiledSubmission, keepsNodeGlobals: boolean): void {
-  unassignedKeys = structuralKeys.filter((key) => !files.some(({ code }) => mayAssign(code, key)));
+export function harden(keepsNodeGlobals: boolean): void {
+  allowAssigningStructuralKeys();
   deleteRemovedMembers(["Array", "RegExp", "Math"]);
   canonicalizeDataViews();
   const safeGlobals = createSafeGlobals();
@@ -68,18 +69,24 @@ export function omitStackTraceHeaders(): void {
   Error.prepareStackTrace = (_, frames) => ["Error", ...frames].join("\n    at ");
 }
 
-/**
- * Every prototype has one of these. As accessors, they make V8 copy arrays 20 times more slowly, and `console` doesn't
- * recognize a Map. So each becomes one only for a submission that may assign it.
- */
-const structuralKeys: readonly (string | symbol)[] = ["constructor", "next", Symbol.iterator];
-let unassignedKeys = structuralKeys;
+/** Lets the built-ins that assign properties override a structural key, as compiled code does by itself. */
+function allowAssigningStructuralKeys(): void {
+  const { assign } = Object;
+  const traps: ProxyHandler<object> = { set: (target, key, value) => setOverriding(target, key, value) };
+  Reflect.set = setOverriding;
+  Object.assign = (target: object, ...sources: unknown[]) => {
+    let isOverriding = false;
+    for (const source of sources) isOverriding ||= hasStructuralKey(Object(source));
+    if (!isOverriding || Object(target) !== target) return assign(target, ...sources);
+    assign(new NativeProxy(target, traps), ...sources);
+    return target;
+  };
+}
 
-/** Returns whether code names a key on the left of `=`, or in a call of `Object.assign`. */
-function mayAssign(code: string, key: string | symbol): boolean {
-  const name = typeof key === "symbol" ? key.description : key;
-  const asTarget = `[.["'\`]${name}["'\`]?\\]?\\s*=(?!=)`;
-  return new RegExp(`${asTarget}|Object\\.assign\\([^;]{0,1000}\\b${name}\\b`).test(code);
+/** Every prototype has one of these keys. */
+function hasStructuralKey(object: object): boolean {
+  for (const key of structuralKeys) if (Object.hasOwn(object, key)) return true;
+  return false;
 }
 
 /**
@@ -87,9 +94,9 @@ function mayAssign(code: string, key: string | symbol): boolean {
  * objects that inherit from it throw, such as `this.name = "MyError"`, `counts["constructor"] = 1` and `list.push = log`.
  */
 function allowOverriding(prototype: object): void {
-  if (!structuralKeys.some((key) => Object.hasOwn(prototype, key))) return;
+  if (!hasStructuralKey(prototype)) return;
   for (const name of Reflect.ownKeys(prototype)) {
-    if (unassignedKeys.includes(name) && prototype !== Object.prototype) continue;
+    if (isStructuralKey(name) && prototype !== Object.prototype) continue;
     const property = Object.getOwnPropertyDescriptor(prototype, name);
     if (!property?.writable || !property.configurable) continue;
     const original: unknown = property.value;

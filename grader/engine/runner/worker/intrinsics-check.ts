@@ -31,15 +31,16 @@ export function listHiddenIntrinsics(): unknown[] {
  */
 export class IntrinsicsSnapshot {
   readonly #objects: ObjectRecord[] = [];
+  /** The objects whose properties are recorded. */
+  readonly recorded = new Set<unknown>();
 
   constructor(roots: readonly unknown[]) {
-    const visited = new Set<unknown>();
     let level = roots;
     for (let depth = 0; depth <= 2; depth++) {
       const next: unknown[] = [];
       for (const object of level) {
-        if (!isObject(object) || visited.has(object)) continue;
-        visited.add(object);
+        if (!isObject(object) || this.recorded.has(object)) continue;
+        this.recorded.add(object);
         const keys = Reflect.ownKeys(object);
         const properties = keys.map((key) => Object.getOwnPropertyDescriptor(object, key) ?? {});
         this.#objects.push({ object, keys, properties });

@@ -5,9 +5,13 @@ const uninitializedMessage =
 /** Matches V8's and Firefox's errors for assigning to a constant. Safari's doesn't tell it from a frozen property. */
 const constantMessage = /Assignment to constant variable\.|invalid assignment to const '[^']+'/;
 
+/** Matches the compiled form of an assignment, which V8 quotes if its value is misused, as in `(a[k] = 1).push(x)`. */
+const guardedWrite = /__writeTarget\(\.\.\.\)(\[__writeKey\]|\.[\w$]+)/g;
+
 /** Replaces an engine's complaint about a variable with one that is the same in every engine, and says what to do. */
 export function explainVariableError(message: string): string {
   return message
+    .replace(guardedWrite, "(assigned value)")
     .replace(
       uninitializedMessage,
       "$1 is used before its declaration has run. Move the declaration above this use",
