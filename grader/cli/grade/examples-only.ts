@@ -1,5 +1,6 @@
 import colors from "picocolors";
 import { bundleText } from "#engine/build/bundle-cache.mjs";
+import { assertHandoutIsUnedited } from "#engine/compiler/edited-course.ts";
 import { listOverlayFiles, type Overlay } from "#engine/compiler/overlay.ts";
 import { resolveOverlay } from "#engine/compiler/resolve-target.ts";
 import { readChapterText, readSubmissionExamples } from "#engine/course/chapter-text.ts";
@@ -36,6 +37,7 @@ export async function runExamplesOnly({
         throw new UsageError(
           `This handout has no suites, so it can only check a whole chapter: npm run grade ${slug.slice(0, 2)}.`,
         );
+      assertHandoutIsUnedited(root, slug);
       const text = readChapterText(root, slug);
       const overlay = resolveOverlay(root, slug, against);
       const checks = await runBasicChecks(grader, slug, overlay, readSubmissionExamples(root, slug));

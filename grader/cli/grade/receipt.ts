@@ -1,5 +1,6 @@
 /* Tells a student what the archive from `npm run pack NN` is worth, by grading it as a class would, but under the usual seed. */
 
+import { assertProtocolsAreUnedited } from "#engine/compiler/edited-course.ts";
 import { getSuiteMode, loadRubric, readPathDefinition, writeSubmission } from "#engine/course/chapters.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
 import { Grader } from "#engine/runner/grader.ts";
@@ -57,6 +58,8 @@ async function gradeCopies(
   const cache = new ResultCache(root);
   try {
     for (const { chapter, files } of packed) {
+      // The grader checks only a handout, but an archive from a clone lacks these edits too.
+      assertProtocolsAreUnedited(root, chapter);
       const overlay = [writeSubmission(root, chapter, files, folder)];
       await gradeChapter(grader, { chapter, overlay, cache }, print);
     }

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { readPristineStubs } from "../course/chapters.ts";
-import { exercisePath, folders, projectRoot, solutionPath, suitePath } from "../course/paths.ts";
+import { folders, projectRoot, suitePath } from "../course/paths.ts";
 import { sealedSourcesFile, unseal } from "../course/sealed-suites.ts";
 import { addLayers, type LayerReader, listLackingLayers, replaceLayers } from "./add-layers.ts";
-import { compileFiles, rejectFile } from "./compile-files.ts";
+import { compileFiles } from "./compile-files.ts";
 import { findFile, getLayerOverlay, listOverlayFiles, type Overlay } from "./overlay.ts";
 import { rejectUnparsable } from "./parser-trial.ts";
 import type { CompiledFile, CompiledSubmission, SourceFile, SubmissionSource } from "./submission.ts";
@@ -28,43 +28,7 @@ export function compile(
   if (cache.size > maxCachedFiles) cache.clear();
   const source = rejectUnparsable(readSubmissionSource(slug, overlay, replacedLayers));
   const files = source.files.map((file) => ({ ...file, path: renamePath(file.path) }));
-  const compiled = compileFiles({ ...source, files, lineTracking }, cache);
-  // An author's solution may use a new export before it has been recorded with the stubs.
-  if (overlay.includes(solutionPath(projectRoot, slug))) return compiled;
-  return {
-    ...compiled,
-    files: compiled.files.map((file) => rejectProtocolAdditions(file, readProtocolTexts)),
-  };
-}
-
-/** Returns a chapter's protocol.ts as the course supplied it and as it is now, if both are known. */
-type ProtocolReader = (slug: string) => { readonly original: string; readonly current: string } | undefined;
-
-function listValueExports(text: string): (string | undefined)[] {
-  return [...text.matchAll(/export (?:const|let|function|class|enum) ([\w$]+)/g)].map(([, name]) => name);
-}
-
-/** Rejects a file that uses a value which the learner has added to a protocol.ts, since a class grades with the original. */
-export function rejectProtocolAdditions(file: CompiledFile, readProtocol: ProtocolReader): CompiledFile {
-  for (const { from, names } of file.imports) {
-    const texts =
-      names.length > 0 && from.startsWith("#protocol/") && readProtocol(from.slice("#protocol/".length));
-    if (!texts || texts.current === texts.original) continue;
-    const original = listValueExports(texts.original);
-    const added = listValueExports(texts.current).find(
-      (name) => !original.includes(name) && names.some(([imported]) => imported === name),
-    );
-    const advice = "Grading uses the original of that file, so move it to one of your own.";
-    if (added)
-      return rejectFile(file, `${file.path} imports ${added}, which was added to protocol.ts. ${advice}`);
-  }
-  return file;
-}
-
-function readProtocolTexts(slug: string): ReturnType<ProtocolReader> {
-  if (!existsSync(suitePath(projectRoot, slug, "stubs.json"))) return undefined;
-  const original = readPristineStubs(projectRoot, slug)["protocol.ts"] ?? "";
-  return { original, current: readTextFile(exercisePath(projectRoot, slug, "protocol.ts")) };
+  return compileFiles({ ...source, files, lineTracking }, cache);
 }
 
 /** Compiles a submission whose parts will all run together, with substitutes for the layers of {@link listLackingLayers}. */

@@ -6,6 +6,7 @@ import { isFullDisk } from "#support/full-disk.mjs";
 import { UsageError } from "#support/usage-error.ts";
 import { bundleTask, findSuiteLine } from "../build/bundle-cache.mjs";
 import { type CompiledSubmission, compile } from "../compiler/compile-folder.ts";
+import { assertHandoutIsUnedited } from "../compiler/edited-course.ts";
 import type { Overlay } from "../compiler/overlay.ts";
 import { loadRubricWithTodos } from "../compiler/stub-todos.ts";
 import { type TypeDiagnostic, typeCheck } from "../compiler/type-check.ts";
@@ -161,9 +162,11 @@ export class Grader {
   /**
    * Compiles a submission, runs the chapter's suites on it, and scores the results against the rubric.
    *
-   * @throws UsageError if the machine keeps killing the processes, so that there is no verdict.
+   * @throws UsageError if the machine keeps killing the processes, so that there is no verdict, or if a student has
+   * edited lib/ or a protocol.
    */
   async grade(options: GradeOptions): Promise<ChapterVerdict> {
+    assertHandoutIsUnedited(this.root, options.chapter);
     const verdict = await this.#gradeAndRetry(options);
     // These options are for callers that only ask whether something fails.
     if (options.stopAtFirstFailure || options.onlyTest !== undefined) return verdict;

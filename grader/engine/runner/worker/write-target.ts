@@ -46,7 +46,7 @@ for (const key of structuralKeys)
     },
     set(this: OverridingTarget, value: unknown) {
       // The plain assignment fails too, and throws the engine's own error.
-      if (!setOverriding(this.object, key, value)) this.object[key] = value;
+      if (!setOverriding(this.object, key, value)) this.object[key as PropertyKey] = value;
     },
   });
 

@@ -1,0 +1,74 @@
+/* A class grades with its own lib/ and protocols, so points that depend on a student's edits to them would be false. */
+
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { joinWords } from "#lib/text";
+import { readTextFile } from "#support/text-file.ts";
+import { UsageError } from "#support/usage-error.ts";
+import { listChapters, readPristineStubs } from "../course/chapters.ts";
+import { listLayerSlugs, toExercisePath } from "../course/layers.ts";
+import { folders } from "../course/paths.ts";
+import { hashContent, readManifest } from "../course/releases/handout-manifest.ts";
+import { fingerprintCode, ParseError, parse } from "./ast.ts";
+import { stripTypes } from "./transforms/strip-types.ts";
+
+/**
+ * Checks that a chapter would be graded with the lib/ and the protocols that were handed out. Only a handout is checked,
+ * because a clone belongs to no class, and may be a maintainer's.
+ *
+ * @throws UsageError if one of them has been edited.
+ */
+export function assertHandoutIsUnedited(root: string, slug: string): void {
+  const manifest = readManifest(root);
+  if (!manifest) return;
+  // A handout has no stubs for a layer that it omits, so only the hash of that protocol is known.
+  const omitted = listLayerSlugs(slug).filter((layer) => !listChapters(root).includes(layer));
+  const protocols = omitted.map((layer) => toExercisePath(layer, "protocol.ts"));
+  const edited = Object.entries(manifest.files).flatMap(([path, hash]) => {
+    if (!(path.startsWith(`${folders.lib}/`) && path.endsWith(".ts")) && !protocols.includes(path)) return [];
+    const file = join(root, path);
+    return existsSync(file) && hashContent(readFileSync(file)) === hash ? [] : path;
+  });
+  if (edited.length > 0)
+    throw new UsageError(
+      `You have changed ${joinWords(edited)}, but a class grades with the original, so your points here could be wrong. ` +
+        "Move any code that you need into your own files. Then undo the changes, or copy the original from a new " +
+        "download of the handout.",
+    );
+  assertProtocolsAreUnedited(root, slug);
+}
+
+/**
+ * Checks the protocols of a chapter and its layers. Comments, layout and types may differ, since they don't run.
+ *
+ * @throws UsageError if the rest of one differs from its stub.
+ */
+export function assertProtocolsAreUnedited(root: string, slug: string): void {
+  for (const chapter of listChapters(root).filter(
+    (name) => name === slug || listLayerSlugs(slug).includes(name),
+  )) {
+    const path = toExercisePath(chapter, "protocol.ts");
+    const original = readPristineStubs(root, chapter)["protocol.ts"] ?? "";
+    const current = existsSync(join(root, path)) ? readTextFile(join(root, path)) : "";
+    if (current === original || fingerprintValues(current) === fingerprintValues(original)) continue;
+    throw new UsageError(
+      `You have changed the code in ${path}, but a class grades with the original, so your points here could be wrong. ` +
+        `Move any constant or function that you need into your own files. Then restore it, with a backup: npm run reset ${path}`,
+    );
+  }
+}
+
+function fingerprintValues(text: string): string {
+  try {
+    const code = stripTypes(text);
+    // Stripping leaves an empty statement in place of some types, and an empty import in place of others.
+    const statements = parse(code).body.filter(
+      (node) =>
+        node.type !== "EmptyStatement" && (node.type !== "ImportDeclaration" || node.specifiers.length > 0),
+    );
+    return fingerprintCode(statements.map(({ start, end }) => code.slice(start, end)).join("\n"));
+  } catch (error) {
+    if (error instanceof ParseError) return text;
+    throw error;
+  }
+}
