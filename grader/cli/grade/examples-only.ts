@@ -1,6 +1,5 @@
 import colors from "picocolors";
 import { bundleText } from "#engine/build/bundle-cache.mjs";
-import { assertHandoutIsUnedited } from "#engine/compiler/edited-course.ts";
 import { listOverlayFiles, type Overlay } from "#engine/compiler/overlay.ts";
 import { resolveOverlay } from "#engine/compiler/resolve-target.ts";
 import { readChapterText, readSubmissionExamples } from "#engine/course/chapter-text.ts";
@@ -8,6 +7,7 @@ import type { DocExample } from "#engine/course/doc-example.ts";
 import { saveFailedExample } from "#engine/replay/failure-store.ts";
 import { formatExampleName } from "#engine/replay/replay-example.ts";
 import { formatWarnings } from "#engine/report/terminal.ts";
+import { assertHandoutIsUnedited } from "#engine/runner/edited-course.ts";
 import { exampleTask } from "#engine/runner/example-task.ts";
 import type { Grader } from "#engine/runner/grader.ts";
 import { formatLayerNotices } from "#engine/runner/layer-findings.ts";

@@ -1,8 +1,8 @@
 /* Tells a student what the archive from `npm run pack NN` is worth, by grading it as a class would, but under the usual seed. */
 
-import { assertProtocolsAreUnedited } from "#engine/compiler/edited-course.ts";
 import { getSuiteMode, loadRubric, readPathDefinition, writeSubmission } from "#engine/course/chapters.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
+import { assertProtocolsAreUnedited } from "#engine/runner/edited-course.ts";
 import { Grader } from "#engine/runner/grader.ts";
 import { formatReplacements } from "#engine/runner/layer-findings.ts";
 import { ResultCache } from "#engine/runner/result-cache.ts";

@@ -77,8 +77,10 @@ export function findRestrictionViolations(
 }
 
 /** The identifiers that the compiler inserts. A submission that shadowed one of them could disable step counting. */
-export const reservedNames =
-  /^__(iterate|enter|stack|probes|step|spread(Items|Properties)|count\d*|import\d*|export|default|unbound|privateFields|write(Target|Key))$/;
+export const reservedNames = new RegExp(
+  "^__(iterate|enter|stack|probes|step|spread(Items|Properties)|count\\d*|import\\d*|export|default|unbound|" +
+    "privateFields|write(Target|Key))$",
+);
 
 function checkImport(
   node: AstNode,

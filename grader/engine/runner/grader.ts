@@ -6,7 +6,6 @@ import { isFullDisk } from "#support/full-disk.mjs";
 import { UsageError } from "#support/usage-error.ts";
 import { bundleTask, findSuiteLine } from "../build/bundle-cache.mjs";
 import { type CompiledSubmission, compile } from "../compiler/compile-folder.ts";
-import { assertHandoutIsUnedited } from "../compiler/edited-course.ts";
 import type { Overlay } from "../compiler/overlay.ts";
 import { loadRubricWithTodos } from "../compiler/stub-todos.ts";
 import { type TypeDiagnostic, typeCheck } from "../compiler/type-check.ts";
@@ -16,6 +15,7 @@ import { listPartFiles, type PartRubric, type Rubric } from "../course/rubric.ts
 import { defaultRuns, defaultSeed } from "../testkit/context/settings.ts";
 import { attributeErrors, attributeExceptions } from "./attribute-errors.ts";
 import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
+import { assertHandoutIsUnedited } from "./edited-course.ts";
 import { getDefaultLimits, type ResourceLimits } from "./limits.ts";
 import { type Pool, removeFolder, removeStaleRunFolders } from "./pool.ts";
 import { hashEnvironment, type ResultCache } from "./result-cache.ts";

@@ -5,8 +5,8 @@ import { writeFileAtomic } from "#support/files.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { formatManifest } from "../course/releases/handout-manifest.ts";
 import { formatStubFile } from "../course/stub-file.ts";
-import { Grader } from "../runner/grader.ts";
 import { assertHandoutIsUnedited } from "./edited-course.ts";
+import { Grader } from "./grader.ts";
 
 const slug = "19-your-database";
 const library = "lib/sim/node.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { explainVariableError } from "../../runner/worker/variable-errors.ts";
-import { getWriteTarget } from "../../runner/worker/write-target.ts";
-import { guardWrites, writeGuardPrologue } from "./guard-writes.ts";
+import { guardWrites, writeGuardPrologue } from "#engine/compiler/transforms/guard-writes.ts";
+import { explainVariableError } from "./variable-errors.ts";
+import { getWriteTarget } from "./write-target.ts";
 
 function run(code: string, guard: unknown = getWriteTarget) {
   const text = `"use strict"; ${writeGuardPrologue} const a = { b: {}, n: 1 }, k = "n"; ${code}; return a;`;

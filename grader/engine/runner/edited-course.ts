@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { joinWords } from "#lib/text";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
+import { fingerprintCode, ParseError, parse } from "../compiler/ast.ts";
+import { stripTypes } from "../compiler/transforms/strip-types.ts";
 import { listChapters, readPristineStubs } from "../course/chapters.ts";
 import { listLayerSlugs, toExercisePath } from "../course/layers.ts";
 import { folders } from "../course/paths.ts";
 import { hashContent, readManifest } from "../course/releases/handout-manifest.ts";
-import { fingerprintCode, ParseError, parse } from "./ast.ts";
-import { stripTypes } from "./transforms/strip-types.ts";
 
 /**
  * Checks that a chapter would be graded with the lib/ and the protocols that were handed out. Only a handout is checked,
