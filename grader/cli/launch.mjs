@@ -45,7 +45,7 @@ async function loadCli(command) {
   try {
     if (bundled) {
       const { bundleCli } = await import("#engine/build/bundle-cache.mjs");
-      const bundle = await bundleCli(command, getCommandFile(command));
+      const bundle = await bundleCli(getCommandFile(command));
       const { main, files } = await import(pathToFileURL(bundle).href);
       return { main, load: files.command };
     }

@@ -24,7 +24,7 @@ export declare function bundleProgram(
 /** Bundles the thread that finds language traps, and the rules that it loads. */
 export declare function bundleTrapFinder(): Promise<{ main: string; rules: string }>;
 /** Bundles the CLI together with one command, whose file is relative to the project root. */
-export declare function bundleCli(name: string, file: string): Promise<string>;
+export declare function bundleCli(file: string): Promise<string>;
 /** Bundles a program that runs inside a sandbox. */
 export declare function bundleSandboxProgram(name: "sandbox" | "escapes" | "intake"): Promise<string>;
 /** Bundles the browser script of the trace viewer. */

@@ -87,11 +87,11 @@ export async function bundleTrapFinder() {
  * Bundles the CLI with one command, so that no command pays for loading the others. The bundle exports `main`, and
  * `files.command`, which loads the command.
  */
-export async function bundleCli(name, file) {
+export async function bundleCli(file) {
   // Handouts omit some commands.
   const files = [["command", join(projectRoot, file)]].filter(([, path]) => existsSync(path));
   const text = createReexport(join(projectRoot, "grader/cli/main.ts")) + createLoaderTable(files);
-  return await getCachedBundle(`cli-${name.replace(":", "-")}.mjs`, text, programOptions);
+  return await getCachedBundle(`cli-${basename(file, ".ts")}.mjs`, text, programOptions);
 }
 
 /** On Windows, a path can start with a lowercase letter too: VS Code's terminal calls the drive `c:`. */

@@ -112,12 +112,14 @@ export const commands = {
 
   "class doctor": {
     audience: "instructor",
+    bundled: true,
     args: "",
     summary: "Tries to escape from the sandbox that `class grade` uses on this machine.",
     exitStatus: "0 the sandbox is secure, 2 it is insecure or unavailable.",
   },
   "class init": {
     audience: "instructor",
+    bundled: true,
     args: "DIR",
     summary: "Creates a class folder, with a policy, a roster and a secret.",
   },
@@ -138,29 +140,34 @@ export const commands = {
   },
   "class grade": {
     audience: "instructor",
+    bundled: true,
     args: "[EXPORT …]",
     summary: "Grades new submissions in sandboxes, regrades on request, and updates the gradebook.",
     exitStatus: "0 every submission was graded, 2 some were not.",
   },
   "class undo": {
     audience: "instructor",
+    bundled: true,
     args: "[NUMBER]",
     summary: "Lists the downloads that have been graded, or takes back one that was a mistake.",
     exitStatus: "0 every submission was graded, 2 some were not.",
   },
   "class merge": {
     audience: "instructor",
+    bundled: true,
     args: "DIR1 DIR2 …",
     summary: "Merges the class folders of several runs of `class grade --shard` into one.",
     exitStatus: "0 every submission was graded, 2 some were not.",
   },
   "class similarity": {
     audience: "instructor",
+    bundled: true,
     args: "",
     summary: "Lists submissions that resemble a classmate's or a public solution, as leads to examine.",
   },
   "class interview": {
     audience: "instructor",
+    bundled: true,
     args: "",
     summary: "Writes an interview sheet and its key from each student's own submission.",
     exitStatus: "0 every student has a sheet, 2 the grader failed on some.",
