@@ -5,6 +5,7 @@ import { UsageError } from "#support/usage-error.ts";
 import { addDays, getDeadlineEndMs } from "../gradebook/class-time.ts";
 import { listSubmitters, type Submitter } from "../gradebook/roster.ts";
 import { parseTime } from "../tables/read-time.ts";
+import { hashOwnLines } from "./code-lines.ts";
 import { collectClues, type IdentityContext, identifyEntry, listOwners } from "./identify.ts";
 import {
   type ClaimedEntry,
@@ -67,12 +68,14 @@ export async function readSubmissions(options: IntakeOptions): Promise<Intake> {
         throw error;
       });
     for (const { entry, row } of unowned) {
-      // Its work is needed only to recognize it, as after it has been renamed.
+      // Its work is needed only to recognize it, as after it has been renamed, and to guess its author.
       const result = row.clues && (await read([{ ...entry, ownName: entry.name }]));
       const isRead = result !== undefined && !(result instanceof SubmissionError);
       // A checkout with an owner is read only for the chapters that are being collected.
       const others = entry.kind === "checkout" && { otherChapters: [] };
-      rows.push({ ...row, fingerprint: isRead ? fingerprintWork({ ...result, ...others }) : undefined });
+      const fingerprint = isRead ? fingerprintWork({ ...result, ...others }) : undefined;
+      const codeLines = isRead ? hashOwnLines(result.works, catalog) : [];
+      rows.push({ ...row, fingerprint, ...(codeLines.length > 0 && { codeLines }) });
     }
     for await (const [entries, result] of readAhead(submissions, read, options.jobs ?? 1)) {
       options.onProgress?.(++done, total);

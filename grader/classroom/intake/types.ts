@@ -121,6 +121,8 @@ export interface IntakeRow {
   readonly clues?: OwnerClues;
   /** A hash of the work in the entry, which survives renaming it. Releases up to 2.2.1 recorded none. */
   readonly fingerprint?: string | undefined;
+  /** The hashes of the lines of code in an entry without an owner; see code-lines.ts. */
+  readonly codeLines?: readonly number[];
 }
 
 /** All that says whose an entry is, besides its name. */

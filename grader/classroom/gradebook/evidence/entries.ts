@@ -1,6 +1,7 @@
 /* The entries that don't count for their owner. The roster changes, so every entry is matched to it again each time. */
 
 import { canvasRecipe } from "#classroom/intake/canvas-submissions.ts";
+import { findLikelyAuthor, hashLines } from "#classroom/intake/code-lines.ts";
 import { type EntryIdentity, identifyAgain, listOwners } from "#classroom/intake/identify.ts";
 import type { IntakeRow } from "#classroom/intake/types.ts";
 import type { StoredIntake } from "../intake-record.ts";
@@ -26,6 +27,13 @@ export function listUncountedEntries(source: EvidenceSource, column: string): Un
   // A team from the roster is the instructor's own word on who belongs to it.
   const mayLackMembers = ({ isTeam, name }: Submitter) =>
     !hasWholeReply && (!isTeam || facts?.canvas.some(({ group }) => group === name));
+  let authors: Map<string, Set<number>> | undefined;
+  const findAuthor = (entry: CollectedEntry) => {
+    // This reads the whole class's work, and an entry that is set aside stays for the rest of the term.
+    if (!entry.codeLines || source.policy.setAside?.includes(nameEntry(entry))) return undefined;
+    authors ??= new Map(submitters.map(({ name }) => [name, hashStoredLines(source, column, name)]));
+    return findLikelyAuthor(entry.codeLines, authors);
+  };
   return entries.flatMap((entry): UncountedEvidence | [] => {
     const { intake, readFor } = entry;
     const worksheet = Object.values(intake.platformFacts)[0]?.moodle ?? [];
@@ -51,8 +59,16 @@ export function listUncountedEntries(source: EvidenceSource, column: string): Un
       ...findNewcomers(entry, entries, submitters),
     ];
     const reason = "reason" in identity && entry.clues ? identity.reason : entry.details.join(" ");
-    return describeUnowned(entry, reason, [...candidates, ...suspects.map(({ name }) => name)]);
+    const owners = [...candidates, ...suspects.map(({ name }) => name)];
+    const author = owners.length === 0 ? findAuthor(entry) : undefined;
+    if (author === undefined) return describeUnowned(entry, reason, owners);
+    return describeUnowned(entry, `Its code resembles the work of ${author}. ${reason}`, [author]);
   });
+}
+
+function hashStoredLines({ store }: EvidenceSource, column: string, submitter: string): Set<number> {
+  const versions = store.listIncludingRedated(column, submitter);
+  return new Set(versions.flatMap((stored) => [...hashLines(store.readFiles(stored))]));
 }
 
 function listEntries({ store }: EvidenceSource, intake: StoredIntake, column: string): CollectedEntry[] {

@@ -72,6 +72,15 @@ describeConfined("a held mark", () => {
     expect(output).not.toContain("Warnings");
   });
 
+  test("is that of the student whose earlier code an entry without an owner continues", async () => {
+    const helpers = "function first() {}\nfunction second() {}\nfunction third() {}\n";
+    course.upload("first", "ada", "90", { "add.ts": helpers + half["add.ts"] });
+    for (const login of ["bob", "cy"]) course.upload("first", login, "90", half);
+    course.upload("first", "final", "90", { "add.ts": helpers + full["add.ts"] });
+    expect(await collect("first")).toBe("2: held 5 5");
+    expect(output).toMatch(/final counts for nobody\.\s+Its\s+code\s+resembles\s+the\s+work\s+of\s+ada/);
+  });
+
   test.runIf(inject("tier") === "full")(
     "is settled by renaming its entry, and not by a download that merely lacks it",
     async () => {
