@@ -109,6 +109,7 @@ describe("the roster", () => {
     ["ada,Ada", "has no row with the names of its columns"],
     ["login,name,team,team\nada,A,a,b", 'roster.csv:1 has two columns named "team"'],
     ["login,name\nada,A\n\nAda,B", 'roster.csv:4 repeats the login "Ada" of line 2'],
+    ["login,name,team\nada,A,red\nbob,B,Ｒｅｄ", 'roster.csv:3 has the team "Ｒｅｄ", and line 2 has "red"'],
     ["login,name,id\nada,A,7\nbob,B,7", 'roster.csv:3 repeats the id "7" of line 2'],
     ["login,name\nada,Lovelace, Ada", "roster.csv:2 has more cells than the header"],
     ["login,name\n,Ada", "roster.csv:2 has no login"],

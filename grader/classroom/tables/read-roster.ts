@@ -1,5 +1,5 @@
 import { UsageError } from "#support/usage-error.ts";
-import { normalizeName, type Roster, type Student, validName } from "../gradebook/roster.ts";
+import { isSameName, normalizeName, type Roster, type Student, validName } from "../gradebook/roster.ts";
 import { readTable, type TableFormat, type TableRow } from "./read-table.ts";
 
 type RosterCells = TableRow["cells"];
@@ -192,11 +192,23 @@ function checkUniqueness(
       lines.set(key, getLine(index));
     }
   }
+  const spellings = new Map<string, readonly [team: string, line: number]>();
   for (const [index, { teams = [] }] of students.entries()) {
     const { team } = teams.find(({ team = "" }) => lines.has(`login ${normalizeName(team)}`)) ?? {};
     if (team !== undefined)
       throw new UsageError(
         `${path}:${getLine(index)} has a team "${team}", which is also a student's login. Rename the team.`,
       );
+    // Full-width letters and ligatures look like the plain ones, but would make a second team.
+    for (const name of teams.flatMap((one) => one.team ?? [])) {
+      const key = normalizeName(name.normalize("NFKC"));
+      const [first, line] = spellings.get(key) ?? [name, getLine(index)];
+      spellings.set(key, [first, line]);
+      if (!isSameName(first, name))
+        throw new UsageError(
+          `${path}:${getLine(index)} has the team "${name}", and line ${line} has "${first}", which differs only in the form ` +
+            "of its characters, such as their width. Spell them alike if they are one team, or else rename one.",
+        );
+    }
   }
 }
