@@ -120,6 +120,19 @@ test("without a terminal, code that passes is kept with its tick, and the rest i
   expect(listCheckedScores(target).map(getPartState)).toEqual(["passed"]);
 });
 
+test("without a terminal, the progress is added even if every changed file is kept", async () => {
+  await diverge(-60_000);
+  rmSync(join(source, notes));
+  await updateProgress(source, {
+    type: "graded",
+    summaries: [{ part: "90.2", status: "failed", points: 3 }],
+    timeMs: 1,
+  });
+  await transfer();
+  expect([read(add), readProgress(target).results["90.2"]?.points]).toEqual([passing, 3]);
+  expect(readProgress(target).results["90.1"]?.status).toBe("passed");
+});
+
 const readState = () => listCheckedScores(target).map(getPartState);
 
 /** Unpacks with some answers, and returns the questions. */

@@ -68,8 +68,9 @@ export async function unpackArchive(root: string, location: string, ask?: AskLea
       : [];
   if (kept.paths.length > 0) {
     const question = `Keep that code, and unpack the other ${pluralize(changes.size, "changed file")}?`;
-    if (changes.size === 0 || (ask && !(await confirm(ask, question))))
-      return [...keptLines, "Nothing was changed."];
+    // Without a terminal, nobody has declined anything, so the archive's progress is still wanted.
+    const hasNothing = changes.size === 0 && (ask !== undefined || progress === undefined);
+    if (hasNothing || (ask && !(await confirm(ask, question)))) return [...keptLines, "Nothing was changed."];
   }
   const replaced = [...changes.keys()].filter((path) => {
     const text = read(path);
