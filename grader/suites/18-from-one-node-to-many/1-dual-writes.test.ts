@@ -63,5 +63,7 @@ describe("Costs and conventions", () => {
   test("each Get and Put takes only the requests of its phase", () => {
     checkGateway(work, { phases: true, gradesMinorRules: true }, 15);
     checkGateway(work, { faults: true, gradesMinorRules: true }, 8);
+    // The generated runs don't reach every phase under every seed.
+    for (const type of ["Put", "Get"] as const) checkSettledPhases(work, type, true);
   });
 });

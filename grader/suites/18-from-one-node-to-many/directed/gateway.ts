@@ -227,15 +227,17 @@ function listOverlappingGets(path: readonly GatewayMode[]): GatewayRun[] {
 }
 
 /** Sends one type of request in each phase, with nothing in flight while the phase changes. */
-export function checkSettledPhases(work: Exercise, type: "Get" | "Put"): void {
+export function checkSettledPhases(work: Exercise, type: "Get" | "Put", gradesMinorRules = false): void {
   const paths: readonly GatewayMode[][] = [["dualWrite"], ["dualWrite", "new"], ["dualWrite", "old"]];
   const runs = paths.map(
     (path): GatewayRun => ({
       description: `g1 has acknowledged the phase ${describeMode(path)}, and gets one ${type} at a time`,
-      run(g1) {
+      run(g1, node) {
+        node.gradesMinorRules = gradesMinorRules;
         follow(g1, path);
         for (const value of [vary("v1"), null, ""]) {
-          if (type === "Get") g1.writeThroughOtherGateway(vary("y"), false, value);
+          // A needless copy shows only with a row that the new store has, and a missing copy only with one that it lacks.
+          if (type === "Get") g1.writeThroughOtherGateway(vary("y"), gradesMinorRules, value);
           for (const key of [vary("y"), vary("x")]) {
             g1.request(key, type === "Put" ? value : undefined);
             g1.finishRequests();
@@ -244,7 +246,7 @@ export function checkSettledPhases(work: Exercise, type: "Get" | "Put"): void {
       },
     }),
   );
-  if (type === "Get") runs.push(...paths.flatMap(listOverlappingGets));
+  if (type === "Get" && !gradesMinorRules) runs.push(...paths.flatMap(listOverlappingGets));
   checkNodeRuns<GatewayMessage, GatewayModel>(
     (random, node) => new GatewayModel(work, random, node, { phases: true }),
     runs,
