@@ -15,6 +15,7 @@ import {
   languageWorkerUrl,
   onPageError,
   serveBook,
+  stallWorkers,
   waitForVerdict,
 } from "./test-server.ts";
 
@@ -93,6 +94,7 @@ describeInBrowser("the book in a browser", () => {
       serviceWorkers: "block",
       ...options,
     });
+    if (options.serviceWorkers !== "allow") await stallWorkers(page, languageWorkerUrl);
     problems = [];
     page.on("console", (message) => message.type() === "error" && problems.push(message.text()));
     onPageError(page, (message) => problems.push(message));
@@ -254,7 +256,6 @@ describeInBrowser("the book in a browser", () => {
 
   test("grades code from the editor and remembers the points", async () => {
     const page = await open("05-partitioning.html#051-hash-partitioning");
-    await page.route(languageWorkerUrl, () => {});
     await page.getByRole("link", { name: "hash.ts", exact: true }).click();
     await page.locator(".cm-content").click();
     await page.keyboard.press("Control+a");
@@ -290,7 +291,6 @@ describeInBrowser("the book in a browser", () => {
 
   test("rechecks changed passes after the next pass", async () => {
     const page = await open("preface.html");
-    await page.route(languageWorkerUrl, () => {});
     await page.evaluate(buildProgressScript({ "08.1": 100, "05.1": 100 }));
     await page.goto(`${server.base}08-clocks.html`);
     const gradeAfterEdit = async (statement: string) => {
@@ -362,41 +362,43 @@ describeInBrowser("the book in a browser", () => {
     await closePage(page);
   });
 
-  test("offers a hint about the failure, and keeps it and the verdict across a reload", async () => {
-    const page = await open("01-first-node.html#012-timeouts-retries-and-backoff");
-    await page.route(languageWorkerUrl, () => {});
-    await page.getByRole("link", { name: "client.ts", exact: true }).click();
-    await page.locator(".cm-content").click();
-    await page.keyboard.press("Control+a");
-    const solution = readFileSync(join(root, "solutions/01-first-node/client.ts"), "utf8");
-    await page.keyboard.insertText(solution.replace("ctx.disk.sync();", ""));
-    const grade = async () => {
-      await page.getByTitle("Grade 01.2").click();
-      await page.locator(".stale").waitFor({ state: "detached" });
-      await waitForVerdict(page);
-    };
-    await grade();
-    await page.getByRole("link", { name: "Next: step 6" }).click();
-    const openHints = () => page.getByRole("button", { name: "Hint", exact: true }).click();
-    await openHints();
-    await page.getByRole("button", { name: "Show the next hint (3 left)" }).waitFor();
-    const hint = page.locator(".hint");
-    await expect.poll(() => hint.innerText()).toMatch(/^About this failure.*this ID is taken/s);
-    await expect.poll(() => hint.locator("code").innerText()).toBe("onStart");
-    await expect.poll(() => hint.getByRole("link").getAttribute("href")).toBe("#step-6-never-reuse-an-id");
-    await page.reload();
-    await openHints();
-    await hint.waitFor();
-    await expect.poll(() => page.locator(".brief").innerText()).toContain("Reused request ID");
-    // The verdict must be current as soon as it is shown, so this doesn't wait.
-    const staleCount = await page.locator(".stale").count();
-    expect(staleCount).toBe(0);
-    await page.locator(".cm-content").press("Enter");
-    await page.getByText("Edited since grading").waitFor();
-    await grade();
-    await expect.poll(() => hint.count()).toBe(1);
-    await closePage(page);
-  });
+  test.runIf(inject("tier") === "full")(
+    "offers a hint about the failure, and keeps it and the verdict across a reload",
+    async () => {
+      const page = await open("01-first-node.html#012-timeouts-retries-and-backoff");
+      await page.getByRole("link", { name: "client.ts", exact: true }).click();
+      await page.locator(".cm-content").click();
+      await page.keyboard.press("Control+a");
+      const solution = readFileSync(join(root, "solutions/01-first-node/client.ts"), "utf8");
+      await page.keyboard.insertText(solution.replace("ctx.disk.sync();", ""));
+      const grade = async () => {
+        await page.getByTitle("Grade 01.2").click();
+        await page.locator(".stale").waitFor({ state: "detached" });
+        await waitForVerdict(page);
+      };
+      await grade();
+      await page.getByRole("link", { name: "Next: step 6" }).click();
+      const openHints = () => page.getByRole("button", { name: "Hint", exact: true }).click();
+      await openHints();
+      await page.getByRole("button", { name: "Show the next hint (3 left)" }).waitFor();
+      const hint = page.locator(".hint");
+      await expect.poll(() => hint.innerText()).toMatch(/^About this failure.*this ID is taken/s);
+      await expect.poll(() => hint.locator("code").innerText()).toBe("onStart");
+      await expect.poll(() => hint.getByRole("link").getAttribute("href")).toBe("#step-6-never-reuse-an-id");
+      await page.reload();
+      await openHints();
+      await hint.waitFor();
+      await expect.poll(() => page.locator(".brief").innerText()).toContain("Reused request ID");
+      // The verdict must be current as soon as it is shown, so this doesn't wait.
+      const staleCount = await page.locator(".stale").count();
+      expect(staleCount).toBe(0);
+      await page.locator(".cm-content").press("Enter");
+      await page.getByText("Edited since grading").waitFor();
+      await grade();
+      await expect.poll(() => hint.count()).toBe(1);
+      await closePage(page);
+    },
+  );
 
   test("follows the system color scheme until the reader overrides it", async () => {
     const page = await open("index.html", { colorScheme: "dark" });

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { shortCourseParts } from "#engine/course/short-course.ts";
 import { browser, describeInBrowser } from "#support/test-browser.ts";
 import { buildProgressScript } from "./sample-progress.ts";
-import { type BookServer, buildAndServeBook } from "./test-server.ts";
+import { type BookServer, buildAndServeBook, editorWorkersUrl, stallWorkers } from "./test-server.ts";
 
 describeInBrowser("the short course", () => {
   let server: BookServer;
@@ -14,6 +14,7 @@ describeInBrowser("the short course", () => {
 
   async function openCover() {
     const page = await (await browser.newContext({ serviceWorkers: "block" })).newPage();
+    await stallWorkers(page, editorWorkersUrl);
     await page.goto(`${server.base}index.html`);
     await page.locator(".hero").getByLabel("The short course").check();
     return page;

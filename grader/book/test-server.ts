@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import type { Page } from "playwright-core";
+import type { BrowserContext, Page } from "playwright-core";
 import { beforeAll, inject, vi } from "vitest";
 import { projectRoot, statePath } from "#engine/course/paths.ts";
 import { writeFileAtomic } from "#support/files.ts";
@@ -13,8 +13,27 @@ import { getContentType } from "./server/pages.ts";
 /** Returns the folder that `buildBook` writes. All test files share it, so none may change it. */
 export const getBuiltBookFolder = () => join(inject("sharedFolder"), "book");
 
-/** Matches the URL of the language worker. Tests that don't need it stall the request, which saves seconds per page. */
+/** Matches the URL of the language worker. */
 export const languageWorkerUrl = /\/assets\/language-worker-/;
+
+/** Also matches the workers that grade code and run figures, which the editor starts before it needs them. */
+export const editorWorkersUrl = /\/assets\/(language-)?worker-/;
+
+/** A request with this header may get an asset that the browser can cache. Tests of offline use must not send it. */
+const cachingHeader = "x-allow-caching";
+
+/**
+ * Saves seconds per page, for the pages that open from now on. Workers whose URL matches never finish loading, and the
+ * others share their downloads, as they would on a real host. This avoids `route`, which turns off the browser's cache.
+ */
+export async function stallWorkers(target: Page | BrowserContext, url: RegExp): Promise<void> {
+  await target.setExtraHTTPHeaders({ [cachingHeader]: "1" });
+  await target.addInitScript(`
+    Worker = new Proxy(Worker, {
+      construct: (worker, args) => ${url}.test(args[0]) ? { postMessage() {}, terminate() {} } : new worker(...args),
+    });
+    fetch = new Proxy(fetch, { apply: (load, _, args) => ${url}.test(args[0]) ? new Promise(() => {}) : load(...args) });`);
+}
 
 /** A running HTTP server for a built book. */
 export interface BookServer {
@@ -34,7 +53,7 @@ const basePath = "/course/";
 
 /** Serves a built book from a plain static file server, which verifies that the book needs nothing more. */
 export async function serveBook(folder: string): Promise<BookServer> {
-  const server = createServer(({ url = "/" }, response) => {
+  const server = createServer(({ url = "/", headers }, response) => {
     site.requested.push(url);
     if (site.isDown) return void response.destroy();
     const path = join(
@@ -46,6 +65,8 @@ export async function serveBook(folder: string): Promise<BookServer> {
     const exists = url.startsWith(basePath) && existsSync(path);
     const type = getContentType(path);
     if (exists) site.served.push(path);
+    if (exists && headers[cachingHeader] && url.includes("/assets/"))
+      response.setHeader("cache-control", "max-age=600");
     response.writeHead(exists ? 200 : 404, { "content-type": type });
     response.end(exists ? readFileSync(path) : undefined);
   }).listen(0, "127.0.0.1");

@@ -15,6 +15,7 @@ import {
   gradePart,
   languageWorkerUrl,
   selectFailure,
+  stallWorkers,
   turnToPage,
   waitForVerdict,
 } from "../test-server.ts";
@@ -49,7 +50,7 @@ async function selectEvent(name: RegExp): Promise<void> {
 describeBook("the editor's feedback", () => {
   beforeEach(async () => {
     page = await browser.newPage({ serviceWorkers: "block", viewport: { width: 1280, height: 900 } });
-    await page.route(languageWorkerUrl, () => {});
+    await stallWorkers(page, languageWorkerUrl);
   });
   afterEach(() => page.close());
 

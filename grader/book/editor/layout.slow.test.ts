@@ -12,6 +12,7 @@ import {
   chooseFromMenu,
   describeBook,
   languageWorkerUrl,
+  stallWorkers,
   turnToPage,
   waitForVerdict,
 } from "../test-server.ts";
@@ -69,7 +70,7 @@ describeBook("the workbench on a small laptop", () => {
   beforeEach(async () => {
     const viewport = { width: 1280, height: 720 };
     page = await browser.newPage({ serviceWorkers: "block", reducedMotion: "reduce", viewport });
-    await page.route(languageWorkerUrl, () => {});
+    await stallWorkers(page, languageWorkerUrl);
   });
   afterEach(() => page.close());
 

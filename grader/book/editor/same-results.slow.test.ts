@@ -20,6 +20,7 @@ import {
   gradePart,
   languageWorkerUrl,
   selectFailure,
+  stallWorkers,
 } from "../test-server.ts";
 
 const coreChapters = await listCoreChapters(projectRoot);
@@ -165,7 +166,7 @@ describeBook("the browser and the CLI give the same verdict", () => {
     const viewport = { width: 1440, height: 900 };
     const page = await browser.newPage({ serviceWorkers: "block", viewport, reducedMotion: "reduce" });
     onTestFinished(() => page.close());
-    await page.route(languageWorkerUrl, () => {});
+    await stallWorkers(page, languageWorkerUrl);
     const storage = Object.fromEntries(
       [undefined, ...listLayerSlugs(slug)].flatMap((layer) =>
         Object.entries(selectLayerFiles(texts, layer)).map(([file, text]) => [
@@ -221,7 +222,7 @@ describeBook("the browser and the CLI give the same verdict", () => {
     await page.locator("#results .run-debugger").waitFor();
   });
 
-  const sample = ["01-first-node", "05-partitioning", "12-raft"];
+  const sample = ["01-first-node", "12-raft"];
   test.each(inject("tier") === "full" ? coreChapters : sample)(
     "%s: a wrong answer, whose run marks a line of its code",
     async (slug) => {
@@ -252,23 +253,27 @@ describeBook("the browser and the CLI give the same verdict", () => {
     },
   );
 
-  test.each([
+  const syncedWrites = [
     ["01-first-node", "01.1", "server.ts", /ctx\.disk\.set\(counter, value\);/],
     ["10-two-phase-commit", "10.3", "coordinator.ts", /ctx\.disk\.set\(commitKey\(id\), participants\);/],
-  ])("%s: a missing sync opens on the crash, with the lost write marked", async (slug, part, file, write) => {
-    const texts = readFiles([solutionPath(projectRoot, slug)]);
-    const edited =
-      texts[file]?.replace(new RegExp(`(${write.source}.*?)ctx\\.disk\\.sync\\(\\);`, "s"), "$1") ?? "";
-    const { page } = await expectSameVerdict(slug, part, { ...texts, [file]: edited });
-    await poll(() => readLines(page, "cause")).toEqual([expect.stringMatching(write)]);
-    const marksAtOpening = await readLines(page, "current");
-    expect(marksAtOpening).toEqual([]);
-    await page.getByRole("button", { name: "See the run" }).click();
-    await expect.poll(() => page.locator("#results .run-debugger").innerText()).toMatch(/crashes/);
-    await expect
-      .poll(() => page.locator("#results .cause").innerText())
-      .toContain("With a sync after it, the run passes.");
-  });
+  ] as const;
+  test.each(inject("tier") === "full" ? syncedWrites : [syncedWrites[0]])(
+    "%s: a missing sync opens on the crash, with the lost write marked",
+    async (slug, part, file, write) => {
+      const texts = readFiles([solutionPath(projectRoot, slug)]);
+      const edited =
+        texts[file]?.replace(new RegExp(`(${write.source}.*?)ctx\\.disk\\.sync\\(\\);`, "s"), "$1") ?? "";
+      const { page } = await expectSameVerdict(slug, part, { ...texts, [file]: edited });
+      await poll(() => readLines(page, "cause")).toEqual([expect.stringMatching(write)]);
+      const marksAtOpening = await readLines(page, "current");
+      expect(marksAtOpening).toEqual([]);
+      await page.getByRole("button", { name: "See the run" }).click();
+      await expect.poll(() => page.locator("#results .run-debugger").innerText()).toMatch(/crashes/);
+      await expect
+        .poll(() => page.locator("#results .cause").innerText())
+        .toContain("With a sync after it, the run passes.");
+    },
+  );
 
   test.each([
     ["a syntax error", "export function hashKey(key: string { return 1; }\n", "does not parse"],

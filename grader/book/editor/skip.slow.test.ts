@@ -4,7 +4,7 @@ import { loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { readChapterSteps } from "#engine/skip/read-steps.ts";
 import { browser } from "#support/test-browser.ts";
-import { book, describeBook, languageWorkerUrl, waitForVerdict } from "../test-server.ts";
+import { book, describeBook, languageWorkerUrl, stallWorkers, waitForVerdict } from "../test-server.ts";
 
 const slug = "10-two-phase-commit";
 const firstStep = '.lesson-step[data-step-of="10.3"]';
@@ -35,7 +35,7 @@ function readStorage(prefix: string): Promise<string> {
 describeBook("a reader who is stuck", () => {
   beforeEach(async () => {
     page = await browser.newPage({ serviceWorkers: "block", viewport: { width: 1440, height: 900 } });
-    await page.route(languageWorkerUrl, () => {});
+    await stallWorkers(page, languageWorkerUrl);
   });
   afterEach(() => page.close());
 

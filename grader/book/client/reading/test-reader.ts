@@ -1,7 +1,7 @@
 /* Drives the book for the tests of reading it. */
 import type { BrowserContextOptions, Page } from "playwright-core";
 import { onTestFinished } from "vitest";
-import { book, languageWorkerUrl } from "#book/test-server.ts";
+import { book, languageWorkerUrl, stallWorkers } from "#book/test-server.ts";
 import { browser } from "#support/test-browser.ts";
 
 /** Opens a page of the book in a new profile, which is closed when the test ends. */
@@ -14,7 +14,7 @@ export async function openPage(path: string, options: BrowserContextOptions = {}
     ...options,
   });
   onTestFinished(() => context.close());
-  await context.route(languageWorkerUrl, () => {});
+  await stallWorkers(context, languageWorkerUrl);
   const page = await context.newPage();
   await page.goto(book.base + path);
   return page;

@@ -17,7 +17,7 @@ describeBook("the table of costs", () => {
   useFreshProfile();
 
   test("follows a pass, opens its runs, is withdrawn by an edit, and says how the figures moved", async () => {
-    const page = await openEditor();
+    const page = await openEditor({ canGrade: true });
     const table = page.locator("#outcome .costs table");
     const row = table.getByRole("row", { name: /^10 clients/ });
     const readRow = async () => (await row.innerText()).replace(/\s+/g, " ");

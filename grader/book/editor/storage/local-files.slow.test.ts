@@ -23,7 +23,7 @@ describeBook("under npm start, the editor never loses work", () => {
 
   let root: string;
   let server: ViteDevServer;
-  const openLocalEditor = () => openEditor(server.resolvedUrls?.local[0]);
+  const openLocalEditor = () => openEditor({ base: server.resolvedUrls?.local[0] });
   const getPath = () => exercisePath(root, slug, "server.ts");
   const expectOnDisk = (text: string) =>
     expect.poll(() => readFileSync(getPath(), "utf8"), pollOptions).toBe(text);

@@ -141,7 +141,7 @@ describeBook("the editor never loses work", () => {
       ["exercises/12-raft/helpers.ts", "// helpers"],
       ["exercises/notes.md", "# Notes"],
     ]);
-    const first = await openEditor();
+    const first = await openEditor({ canGrade: true });
     await upload(first, Buffer.from(packWork({ files })));
     await first.keyboard.press("ControlOrMeta+Enter");
     const tick = '#contents [href^="#011"][data-state="full"]';
@@ -199,7 +199,7 @@ describeBook("the editor never loses work", () => {
   test("with storage blocked, the book still grades, and the work can be downloaded", async () => {
     await context.addInitScript(`Object.defineProperty(window, "localStorage", {
       get() { throw new DOMException("Access is denied", "SecurityError"); } })`);
-    const page = await openEditor();
+    const page = await openEditor({ canGrade: true });
     const solution = readFileSync(join(projectRoot, "solutions", slug, "server.ts"), "utf8");
     await replaceCode(page, solution);
     await page.getByText("settings don't let this site store data").waitFor();
@@ -252,7 +252,7 @@ describeBook("the editor never loses work", () => {
   });
 
   test("a pass is announced before it is replaced, and comes back with its code", async () => {
-    const page = await openEditor();
+    const page = await openEditor({ canGrade: true });
     const dialogs = answerDialogs(page);
     await replaceCode(page, readSolution(slug, "server.ts"));
     await page.keyboard.press("ControlOrMeta+Enter");
@@ -327,7 +327,7 @@ describeBook("the editor never loses work", () => {
       answerDialogs(first);
       await chooseFromMenu(first, /before the reset/);
       await expectCode(first, "// Before the reset.");
-      const second = await openEditor(await hostSecondBook());
+      const second = await openEditor({ base: await hostSecondBook() });
       await findTick(second).waitFor({ state: "attached" });
       await replaceCode(second, "// next term");
       await first.reload();

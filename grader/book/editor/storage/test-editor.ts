@@ -1,7 +1,14 @@
 /* Drives the editor for the tests of its storage. */
 import type { BrowserContext, Page } from "playwright-core";
 import { afterEach, beforeEach, expect } from "vitest";
-import { book, chooseFromMenu, languageWorkerUrl, onPageError } from "#book/test-server.ts";
+import {
+  book,
+  chooseFromMenu,
+  editorWorkersUrl,
+  languageWorkerUrl,
+  onPageError,
+  stallWorkers,
+} from "#book/test-server.ts";
 import { browser } from "#support/test-browser.ts";
 
 export const slug = "01-first-node";
@@ -16,7 +23,7 @@ export function useFreshProfile(): void {
   beforeEach(async () => {
     pageErrors = [];
     context = await browser.newContext({ serviceWorkers: "block", viewport: { width: 1280, height: 800 } });
-    await context.route(languageWorkerUrl, () => {});
+    await stallWorkers(context, languageWorkerUrl);
   });
   afterEach(async () => {
     await context.close();
@@ -24,8 +31,10 @@ export function useFreshProfile(): void {
   });
 }
 
-export async function openEditor(base = book.base): Promise<Page> {
+/** Opens the editor in a new tab. Its graders take seconds to load, so they do only if `canGrade` is set. */
+export async function openEditor({ base = book.base, canGrade = false } = {}): Promise<Page> {
   const page = await context.newPage();
+  if (!canGrade) await stallWorkers(page, editorWorkersUrl);
   onPageError(page, (message) => pageErrors.push(message));
   await page.goto(`${base}${slug}.html`);
   await page.evaluate("document.querySelector('#write').click()");

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { buildAndServeBook, gradePart, languageWorkerUrl } from "#book/test-server.ts";
+import { buildAndServeBook, gradePart, languageWorkerUrl, stallWorkers } from "#book/test-server.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 
@@ -22,7 +22,7 @@ test.skipIf(missingBrowserReason !== undefined)(
       reducedMotion: "reduce",
     });
     page.setDefaultTimeout(180_000);
-    await page.route(languageWorkerUrl, () => {});
+    await stallWorkers(page, languageWorkerUrl);
     await page.addInitScript(
       `localStorage["/course/#work/${slug}/client.ts"] ??= ${JSON.stringify(JSON.stringify({ text: client }))}`,
     );
