@@ -46,7 +46,8 @@ test("eight cores have an experiment", () => {
   expect(slugs.map((slug) => slug.slice(0, 2)).join(" ")).toBe("01 03 04 05 10 12 14 19");
 });
 
-test.each(slugs)(
+// The last two take the longest, and cluster.slow.test.ts runs their stores.
+test.each(isFull ? slugs : slugs.slice(0, -2))(
   "with only the required parts written, the experiment of %s goes as the book prints it",
   async (slug) => {
     expectTranscript(await play(slug), readExperiment(slug)!);

@@ -1,12 +1,12 @@
 /*
  * A challenge stores the costs of its reference designs, because handouts have no solutions. These tests grade each of
  * those designs, and check that it has the stored costs and the verdict that the plot's legend claims for it, and
- * that its points fit that verdict.
+ * that its points fit that verdict. Only the full tier measures every challenge.
  */
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { listCoreChapters, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { Grader } from "#engine/runner/grader.ts";
@@ -52,7 +52,7 @@ async function gradeDesign(chapter: string, part: string, variant: string) {
   return { plot, kind, failures, share: points / maxPoints };
 }
 
-test.for(challenges)(
+test.for(inject("tier") === "full" ? challenges : challenges.slice(0, 1))(
   "$part stores the costs that its reference designs measure",
   async ({ chapter, part, inheritsGuarantees }) => {
     const solution = await gradeDesign(chapter, part, "solution");

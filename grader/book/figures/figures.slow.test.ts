@@ -365,7 +365,7 @@ describeInBrowser("the figures in a browser", () => {
     },
   );
 
-  test("a chapter's opener shows the reader's bug", async () => {
+  test.runIf(inject("tier") === "full")("a chapter's opener shows the reader's bug", async () => {
     const folder = join(copy, "exercises/10-two-phase-commit");
     for (const source of buildVariantOverlay(root, "10-two-phase-commit", "decision-not-synced").toReversed())
       cpSync(source, folder, { recursive: true });

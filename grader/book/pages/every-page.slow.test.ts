@@ -155,7 +155,7 @@ describeBook("every page", () => {
     expect.soft(contrast.violations).toEqual([]);
   }
 
-  const sample = ["index", "preface", "01-first-node", "10-two-phase-commit", "debugging"];
+  const sample = ["index", "preface", "01-first-node", "debugging"];
   test.each(inject("tier") === "full" ? new BookPages(projectRoot).listNames() : sample)(
     "of %s loads less than 1 MB, fits a phone and a printed page, and passes axe-core's checks",
     async (name) => {

@@ -70,7 +70,7 @@ describe.skipIf(unsupportedReason !== undefined)("in a sandbox", () => {
     }
   }
 
-  const sample = ["05-partitioning", "11-paxos"];
+  const sample = ["11-paxos"];
   test.each(inject("tier") === "full" ? listChapters(projectRoot) : sample)(
     "the solution of %s gets the same verdict as without a sandbox",
     (chapter) => expectSameVerdict({ chapter, overlay: [`${projectRoot}/solutions/${chapter}`], runs }),
