@@ -164,7 +164,8 @@ function assertCurrentNumbers(policy: GradingPolicy, path: string): void {
   if (changed.length === 0) return;
   throw new UsageError(
     `${path} may have been written for release 1.3, in which ${joinWords(changed)} meant other work. ` +
-      `Check what it assigns against "New part numbers" in docs/upgrading.md, and then add "partNumbering": ${partNumbering} at its top level.`,
+      `Check what it assigns against "New part numbers" in docs/upgrading.md, ` +
+      `and then add "partNumbering": ${partNumbering} at its top level.`,
   );
 }
 
