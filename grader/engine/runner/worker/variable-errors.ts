@@ -8,10 +8,14 @@ const constantMessage = /Assignment to constant variable\.|invalid assignment to
 /** Matches the compiled form of an assignment, which V8 quotes if its value is misused, as in `(a[k] = 1).push(x)`. */
 const guardedWrite = /__writeTarget\(\.\.\.\)(\[__writeKey\]|\.[\w$]+)/g;
 
+/** Matches the compiled form of the object in an assignment, which Firefox quotes if that is undefined. */
+const guardedObject = /__writeTarget\(\.\.\.\)/g;
+
 /** Replaces an engine's complaint about a variable with one that is the same in every engine, and says what to do. */
 export function explainVariableError(message: string): string {
   return message
     .replace(guardedWrite, "(assigned value)")
+    .replace(guardedObject, "the object")
     .replace(
       uninitializedMessage,
       "$1 is used before its declaration has run. Move the declaration above this use",

@@ -42,4 +42,5 @@ test("a write that the language refuses still throws its own error", () => {
 test("an error doesn't quote the guard", () => {
   const code = guardWrites("try { (a[k] = 1).push(2) } catch (error) { a.message = error.message; }");
   expect(explainVariableError(run(code).message)).toBe("(assigned value).push is not a function");
+  expect(explainVariableError("__writeTarget(...) is undefined")).toBe("the object is undefined");
 });
