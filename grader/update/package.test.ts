@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
 import { GitRepository } from "./git.ts";
-import { parseGitUrl } from "./git-url.ts";
 import { packedCopies } from "./read-folder.ts";
+import { parseGitUrl } from "./source.ts";
 
 const read = (path: string) => readFileSync(join(projectRoot, path), "utf8");
 

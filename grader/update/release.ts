@@ -15,9 +15,9 @@ import { createFullDiskError, mentionsFullDisk } from "#support/full-disk.mjs";
 import { removePath } from "#support/move-file.mjs";
 import { UsageError } from "#support/usage-error.ts";
 import { GitRepository, runGit } from "./git.ts";
-import { isGitUrl, parseGitUrl } from "./git-url.ts";
 import { listRecordedStubs } from "./plan.ts";
 import { type CourseRelease, readFolder, readTarball, readUnpackedRelease } from "./read-folder.ts";
+import { findTarball, isGitUrl, parseGitUrl } from "./source.ts";
 
 const sourceAdvice =
   "Download the new release, and name its .tgz file or its unpacked folder, as in `npm run update ../new-release`. " +
@@ -42,11 +42,12 @@ export function readRelease(
       repository.run(["remote", "get-url", remote.name]),
     );
   }
+  const tarball = findTarball(source);
+  if (tarball) return readTarball(tarball);
   if (isGitUrl(source)) {
     const { url, branch } = parseGitUrl(source);
     return repository ? fetchRelease(repository, url, branch ?? "HEAD", source) : cloneRelease(source);
   }
-  if (source.endsWith(".tgz") && existsSync(source) && !isFolder(source)) return readTarball(resolve(source));
   const folder = findReleaseFolder(resolve(source));
   const origin = displayPath(folder) || ".";
   const other = GitRepository.tryOpen(folder);

@@ -180,6 +180,19 @@ describe("in git", () => {
     expect(readAll(root)).toMatchObject({ ...getRelease(3), ...getWork(3) });
   });
 
+  test("the last address is remembered, even if it had nothing new", async () => {
+    const course = commit(createFolder(getRelease(1)));
+    const root = clone(course);
+    const url = pathToFileURL(course).href;
+    git(course, "branch", "term");
+    await update(root, `${url}#term`);
+    expect(await update(root)).toBe(`Already up to date with ${url}#term.`);
+    await update(root, url);
+    publish(course, getRelease(2));
+    await update(root);
+    expect(readAll(root)).toEqual(getRelease(2));
+  });
+
   test("nothing changes if the remote holds answers, is unreachable or is missing, or during a merge", async () => {
     const course = commit(createFolder(getRelease(1)));
     const root = clone(course);
@@ -236,7 +249,7 @@ describe("a workbook that npx made", () => {
     pack(join(downloads, "package"), getPackedRelease(2, isHandout));
     readOutputSync("tar", ["-czf", "next.tgz", "package"], { cwd: downloads });
     await expect(update(root, join(downloads, "broken.tgz"))).rejects.toThrow("tar can't unpack");
-    await update(root, join(downloads, "next.tgz"));
+    await update(root, `${isHandout ? "file:" : ""}${join(downloads, "next.tgz")}`);
     expect(readAll(root)).toEqual({ ...getPackedRelease(2, isHandout), ...getWork(2), ...ownFiles });
   });
 

@@ -9,9 +9,9 @@ import type { FileTree } from "#engine/course/releases/handout-manifest.ts";
 import { decodeText } from "#support/decode-text.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { foldFileName } from "#support/fold-file-name.ts";
+import { removePath } from "#support/move-file.mjs";
 import { UsageError } from "#support/usage-error.ts";
 import { GitRepository } from "./git.ts";
-import { isGitUrl, parseGitUrl } from "./git-url.ts";
 import {
   digestFile,
   finisherFile,
@@ -26,6 +26,7 @@ import { isBaselinePath, isRelevantPath, planUpdate, readBaseline, type UpdatePl
 import { type CourseRelease, readFolder } from "./read-folder.ts";
 import { formatRecord, readRecord, recordFile } from "./record.ts";
 import { assertIsSuccessor, readRelease } from "./release.ts";
+import { isGitUrl, parseGitUrl } from "./source.ts";
 import { formatSkippedChanges, formatSummary, skippedChangesFile } from "./summary.ts";
 
 /** The options of `updateWorkbook`. */
@@ -73,19 +74,23 @@ export async function prepareUpdate(
   // A git remote can't name a branch, so such an address stays in the record.
   const isRemote = repository && url !== undefined && parseGitUrl(url).branch === undefined;
   const rememberUrl = () => (isRemote && !isDryRun ? addUpstream(repository, parseGitUrl(url).url) : []);
-  const upToDate = `Already up to date with ${release.origin}.`;
-  const forkAdvice = "If that is your own fork, name the course's repository once: npm run update URL";
-  if (isCurrent)
-    return [upToDate, ...(location === undefined && !hasUpstream(repository) ? [forkAdvice] : rememberUrl())];
-  const files = readFolder(root, (path) => isRelevantPath(path, baseline, release.files));
-  const plan = planUpdate(files, baseline, release.files);
   const recordedUrl = isRemote ? undefined : (url ?? record?.url);
   const needsHashes = release.commit === undefined && !release.files.has(handoutManifestFile);
   const newRecord = needsHashes || recordedUrl ? formatRecord(release.files, recordedUrl) : undefined;
-  if (plan.changes.size + plan.skipped.size === 0 && release.commit === undefined) {
-    if (newRecord && !isDryRun) writeFileAtomic(join(root, recordFile), newRecord);
-    return [upToDate, ...rememberUrl()];
-  }
+  const finishUnchanged = () => {
+    if (!isDryRun && newRecord) writeFileAtomic(join(root, recordFile), newRecord);
+    else if (!isDryRun) removePath(join(root, recordFile));
+    return [`Already up to date with ${release.origin}.`, ...rememberUrl()];
+  };
+  const forkAdvice = "If that is your own fork, name the course's repository once: npm run update URL";
+  if (isCurrent)
+    return [
+      ...finishUnchanged(),
+      ...(location === undefined && !hasUpstream(repository) ? [forkAdvice] : []),
+    ];
+  const files = readFolder(root, (path) => isRelevantPath(path, baseline, release.files));
+  const plan = planUpdate(files, baseline, release.files);
+  if (plan.changes.size + plan.skipped.size === 0 && release.commit === undefined) return finishUnchanged();
   const exercises = [...plan.changes].filter(([path]) => isStubPath(path));
   await confirm?.(new Map(exercises.map(([path, content]) => [path, content ? decodeText(content) : ""])));
   const remoteNotes = rememberUrl();

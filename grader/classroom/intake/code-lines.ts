@@ -7,11 +7,14 @@ import type { ChapterCatalog, SelectedWork } from "./select-files.ts";
 const maxLines = 3000;
 /** Two strangers may write a line or two that nobody else has. */
 const minUniqueLines = 3;
+/** In a small class, only one student may have a line such as `} else {`. Spaces don't count. */
+const minLineLength = 15;
 
-/** Hashes each distinct line of some files, apart from its spaces. */
+/** Hashes each distinct line of some files, apart from its spaces. It leaves out short lines. */
 export function hashLines(files: { readonly [name: string]: string }): Set<number> {
   const lines = Object.values(files).flatMap((text) => text.split("\n"));
-  return new Set(lines.map((line) => crc32(line.replace(/\s/g, ""))));
+  const compact = lines.map((line) => line.replace(/\s/g, ""));
+  return new Set(compact.filter((line) => line.length >= minLineLength).map((line) => crc32(line)));
 }
 
 /** Returns the hashes of the lines that an entry adds to the stubs. */

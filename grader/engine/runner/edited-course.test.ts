@@ -5,7 +5,7 @@ import { writeFileAtomic } from "#support/files.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { formatManifest } from "../course/releases/handout-manifest.ts";
 import { formatStubFile } from "../course/stub-file.ts";
-import { assertHandoutIsUnedited } from "./edited-course.ts";
+import { assertHandoutIsUnedited, hashSuppliedCode } from "./edited-course.ts";
 import { Grader } from "./grader.ts";
 
 const slug = "19-your-database";
@@ -13,7 +13,8 @@ const library = "lib/sim/node.ts";
 const protocol = `exercises/${slug}/protocol.ts`;
 const layer = "exercises/14-distributed-sql/protocol.ts";
 const omittedLayer = "exercises/12-raft/protocol.ts";
-const original = "export const size = 1;\nexport interface Ping { id: number };\n";
+const original =
+  "export const size = 1;\nexport const names = { 'a': 'b' };\nexport interface Ping { id: number };\n";
 const folder = createTestFolder();
 let count = 0;
 
@@ -26,7 +27,10 @@ function createHandout(path: string, text: string | undefined): string {
       `grader/suites/${chapter}/stubs.json`,
       Buffer.from(formatStubFile({ "protocol.ts": original })),
     );
-  files.set("handout.json", Buffer.from(formatManifest({ chapters: [slug], suites: "none" }, files)));
+  files.set(
+    "handout.json",
+    Buffer.from(formatManifest({ chapters: [slug], suites: "none", code: hashSuppliedCode(files) }, files)),
+  );
   for (const [name, bytes] of files) writeFileAtomic(join(root, name), bytes);
   if (text === undefined) rmSync(join(root, path));
   else writeFileAtomic(join(root, path), text);
@@ -35,6 +39,7 @@ function createHandout(path: string, text: string | undefined): string {
 
 test.each([
   [library, original.replace("1", "2")],
+  [library, original.replace("'a'", "c")],
   [library, undefined],
   [protocol, original.replace("1", "2")],
   [protocol, `${original}export function added() {}`],
@@ -51,7 +56,10 @@ test.each([
 
 test.each([
   [library, original.replaceAll("\n", "\r\n")],
-  [protocol, "// My notes.\nexport const size: number =\n  1\n"],
+  ...[library, protocol, omittedLayer].map((path) => [
+    path,
+    '\uFEFF// My notes.\nexport const size: number =\n  (1.0)\nexport const names = {\n  a: "b",\n}\n',
+  ]),
   [protocol, `import { type Node } from "#lib/sim";\n${original}export type Pong = Node;`],
   ["exercises/08-clocks/protocol.ts", "export const size = 2;"],
 ])("%s may be %j", (path, text) => {

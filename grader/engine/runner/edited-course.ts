@@ -5,12 +5,17 @@ import { join } from "node:path";
 import { joinWords } from "#lib/text";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { fingerprintCode, ParseError, parse } from "../compiler/ast.ts";
+import { getName, isAstNode, ParseError, parse } from "../compiler/ast.ts";
 import { stripTypes } from "../compiler/transforms/strip-types.ts";
 import { listChapters, readPristineStubs } from "../course/chapters.ts";
 import { listLayerSlugs, toExercisePath } from "../course/layers.ts";
 import { folders } from "../course/paths.ts";
-import { hashContent, readManifest } from "../course/releases/handout-manifest.ts";
+import {
+  type FileHashes,
+  type FileTree,
+  hashContent,
+  readManifest,
+} from "../course/releases/handout-manifest.ts";
 
 /**
  * Checks that a chapter would be graded with the lib/ and the protocols that were handed out. Only a handout is checked,
@@ -27,7 +32,9 @@ export function assertHandoutIsUnedited(root: string, slug: string): void {
   const edited = Object.entries(manifest.files).flatMap(([path, hash]) => {
     if (!(path.startsWith(`${folders.lib}/`) && path.endsWith(".ts")) && !protocols.includes(path)) return [];
     const file = join(root, path);
-    return existsSync(file) && hashContent(readFileSync(file)) === hash ? [] : path;
+    if (!existsSync(file)) return path;
+    if (hashContent(readFileSync(file)) === hash) return [];
+    return hashCode(readTextFile(file)) === manifest.code?.[path] ? [] : path;
   });
   if (edited.length > 0)
     throw new UsageError(
@@ -50,7 +57,7 @@ export function assertProtocolsAreUnedited(root: string, slug: string): void {
     const path = toExercisePath(chapter, "protocol.ts");
     const original = readPristineStubs(root, chapter)["protocol.ts"] ?? "";
     const current = existsSync(join(root, path)) ? readTextFile(join(root, path)) : "";
-    if (current === original || fingerprintValues(current) === fingerprintValues(original)) continue;
+    if (current === original || hashCode(current) === hashCode(original)) continue;
     throw new UsageError(
       `You have changed the code in ${path}, but a class grades with the original, so your points here could be wrong. ` +
         `Move any constant or function that you need into your own files. Then restore it, with a backup: npm run reset ${path}`,
@@ -58,17 +65,30 @@ export function assertProtocolsAreUnedited(root: string, slug: string): void {
   }
 }
 
-function fingerprintValues(text: string): string {
+/** Returns the `code` of a handout's manifest. */
+export function hashSuppliedCode(tree: FileTree): FileHashes {
+  const isSupplied = (path: string) =>
+    path.startsWith(`${folders.lib}/`) ? path.endsWith(".ts") : path.endsWith("/protocol.ts");
+  const supplied = [...tree].filter(([path]) => isSupplied(path));
+  return Object.fromEntries(supplied.map(([path, content]) => [path, hashCode(String(content))]));
+}
+
+/** Hashes a module without what an editor may change as it saves: layout, quotes and imports. Nor do comments and types count. */
+function hashCode(text: string): string {
+  const normalize = function (this: { computed?: boolean }, key: string, value: unknown): unknown {
+    if (["start", "end", "raw"].includes(key)) return undefined;
+    if (key === "key" && !this.computed && isAstNode(value) && value.type !== "PrivateIdentifier")
+      return value.type === "Literal" ? String(value.value) : getName(value);
+    return typeof value === "bigint" ? `${value}n` : value;
+  };
   try {
-    const code = stripTypes(text);
-    // Stripping leaves an empty statement in place of some types, and an empty import in place of others.
-    const statements = parse(code).body.filter(
-      (node) =>
-        node.type !== "EmptyStatement" && (node.type !== "ImportDeclaration" || node.specifiers.length > 0),
+    // Stripping leaves an empty statement in place of some types.
+    const statements = parse(stripTypes(text)).body.filter(
+      ({ type }) => type !== "EmptyStatement" && type !== "ImportDeclaration",
     );
-    return fingerprintCode(statements.map(({ start, end }) => code.slice(start, end)).join("\n"));
+    return hashContent(Buffer.from(JSON.stringify(statements, normalize)));
   } catch (error) {
-    if (error instanceof ParseError) return text;
+    if (error instanceof ParseError) return hashContent(Buffer.from(text));
     throw error;
   }
 }

@@ -9,7 +9,7 @@ export type FileTree = ReadonlyMap<string, Buffer>;
 
 /**
  * The content of handout.json. It records the files as handed out, so that an update can detect a learner's edits.
- * The update command of earlier releases must be able to read it, so neither the schema nor the hash may change.
+ * The update command of earlier releases must be able to read it, so neither its fields nor the hash may change.
  */
 export interface HandoutManifest {
   readonly schema: 1;
@@ -17,6 +17,8 @@ export interface HandoutManifest {
   readonly chapters: readonly string[];
   /** Maps each path to the hash of its original content. */
   readonly files: FileHashes;
+  /** Has a hash of only the code of lib/ and the protocols, so that a student whose editor reformats one can still be graded. */
+  readonly code?: FileHashes | undefined;
 }
 
 /** Maps paths to the results of `hashContent`. */
@@ -26,11 +28,11 @@ export interface FileHashes {
 
 /** Returns the text of handout.json for a handout with the given files. */
 export function formatManifest(
-  { chapters, suites }: Pick<HandoutManifest, "chapters" | "suites">,
+  { chapters, suites, code }: Pick<HandoutManifest, "chapters" | "suites" | "code">,
   tree: FileTree,
 ): string {
   const files = hashFiles(tree);
-  return `${JSON.stringify({ schema: 1, suites, chapters, files } satisfies HandoutManifest, null, 2)}\n`;
+  return `${JSON.stringify({ schema: 1, suites, chapters, files, code } satisfies HandoutManifest, null, 2)}\n`;
 }
 
 /** Hashes every file of a tree. */

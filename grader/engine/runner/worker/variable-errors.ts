@@ -6,7 +6,7 @@ const uninitializedMessage =
 const constantMessage = /Assignment to constant variable\.|invalid assignment to const '[^']+'/;
 
 /** Matches the compiled form of an assignment, which V8 quotes if its value is misused, as in `(a[k] = 1).push(x)`. */
-const guardedWrite = /__writeTarget\(\.\.\.\)(\[__writeKey\]|\.[\w$]+)/g;
+const guardedWrite = /__writeTarget(\(\.\.\.\))?(\[__writeKey\]|\.[\p{ID_Continue}$]+)/gu;
 
 /** Matches the compiled form of the object in an assignment, which Firefox quotes if that is undefined. */
 const guardedObject = /__writeTarget\(\.\.\.\)/g;
