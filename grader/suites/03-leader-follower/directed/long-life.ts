@@ -1,4 +1,4 @@
-import { checkLongLife, type LongLife, type SendAsPeer } from "#engine/testkit/index.ts";
+import { checkLongLife, type LongLife, type SendAsPeer, varyNumber } from "#engine/testkit/index.ts";
 import type {
   Entry,
   Exercise,
@@ -139,6 +139,7 @@ export function checkReadRouterLife({ ReadRouter }: Exercise): void {
 export function checkFailoverLife({ FailoverManager }: Exercise): void {
   const servers = ["n1", "n2", "n3"];
   const settings = { syncFollowers: 1, allowLoss: false, phaseTimeoutMs: 150, retryMs: 50 };
+  const end = varyNumber(5, 2, 60);
   checkLongLife<FailoverMessage>(() => {
     let lastEpoch = 1;
     return {
@@ -148,7 +149,7 @@ export function checkFailoverLife({ FailoverManager }: Exercise): void {
       respond(message) {
         if (message.type === "RequestEpoch") return { type: "EpochGranted", epoch: ++lastEpoch };
         if (message.type === "Fence")
-          return { type: "Fenced", epoch: message.epoch, log: [{ epoch: 1, end: 5 }] };
+          return { type: "Fenced", epoch: message.epoch, log: [{ epoch: 1, end }] };
         if (message.type === "Promote") return { type: "Promoted", epoch: message.epoch };
         return message.type === "Follow" ? { type: "Following", epoch: message.epoch } : undefined;
       },
