@@ -253,6 +253,8 @@ export class CandidateRules {
         anomalies.wrongPreVote.of(self),
         `${self} ${action}, but config.preVote is false. Expected RequestVote`,
       );
+    // The timer may have ended an election whose requests were still being held, so that nobody saw it.
+    if (this.#hasWonUnseen(term - 1)) this.#startElection(term - 1, log);
     const open = this.#getOpenPreVote(term);
     const fresh = this.#startPoll(term, action, log);
     // A new round for the same term looks just like a retransmission.
@@ -262,6 +264,17 @@ export class CandidateRules {
     this.preVote =
       open?.log.entries === log.entries ? open : { ...fresh, grants: open?.grants ?? fresh.grants };
     return this.preVote;
+  }
+
+  /** Returns whether the server has just won the PreVote for `term`, and hasn't yet been seen in that term. */
+  #hasWonUnseen(term: number): boolean {
+    const poll = this.#getOpenPreVote(term);
+    if (!poll || term <= this.#state.maxTerm) return false;
+    const sinceMs = this.#state.node.nowMs - maxBatchMs;
+    return (
+      [...poll.grants.values()].some((grantedMs) => grantedMs >= sinceMs) &&
+      isMajority(poll.log.configuration.members, (id) => id === self || poll.grants.has(id))
+    );
   }
 
   /** Discards the pre-votes that arrived so long ago that the election timer must have started a new round since. */
