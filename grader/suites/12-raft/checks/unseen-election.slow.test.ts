@@ -5,12 +5,24 @@ import { buildVariantOverlay } from "#engine/variants/variants.ts";
 
 const chapter = "12-raft";
 
-test("a PreVote may follow an election whose requests were dropped before they left", async () => {
+test.each([
+  {
+    rule: "a PreVote may follow an election whose requests were dropped before they left",
+    variant: "drops-held-requests",
+    onlyTest:
+      "a leader that has stepped down keeps its vote, and can win again like any follower (thesis §6.2)",
+    seed: 2300,
+  },
+  {
+    rule: "a sole member's reply may be the first sign of its election",
+    variant: "group-commit",
+    onlyTest: "in every role, a server handles PreVote, its replies and higher terms (thesis §9.6)",
+    seed: 2303,
+  },
+])("$rule", async ({ variant, onlyTest, seed }) => {
   const grader = await Grader.open({ root: projectRoot });
   onTestFinished(() => grader.close());
-  const onlyTest =
-    "a leader that has stepped down keeps its vote, and can win again like any follower (thesis §6.2)";
-  const overlay = buildVariantOverlay(projectRoot, chapter, "drops-held-requests");
-  const { parts } = await grader.grade({ chapter, overlay, parts: ["12.7"], onlyTest, seed: 2300 });
+  const overlay = buildVariantOverlay(projectRoot, chapter, variant);
+  const { parts } = await grader.grade({ chapter, overlay, parts: ["12.7"], onlyTest, seed });
   expect(parts[0]?.tests.find(({ name }) => name === onlyTest)?.outcome).toMatchObject({ status: "passed" });
 });

@@ -188,7 +188,9 @@ export class CandidateRules {
     const { node, config } = state;
     if (!node.mayBeHoldingMessages || state.isLeading || state.votes.has(term)) return false;
     if (term <= state.minTerm || term > state.maxTerm + 1) return false;
-    if (config.preVote) return this.#getOpenPreVote(term) !== undefined;
+    if (config.preVote && this.#getOpenPreVote(term) !== undefined) return true;
+    // A sole member has nobody to ask for a pre-vote.
+    if (config.preVote && !isMajority(state.members, (id) => id === self)) return false;
     return node.nowMs - this.#earliestReset.atMs >= config.electionMinMs;
   }
 
