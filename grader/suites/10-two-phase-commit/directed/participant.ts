@@ -269,6 +269,39 @@ function createWorkload(name: string, request: "Prepare" | "Commit" | "Abort"): 
   };
 }
 
+/**
+ * With group commit, the commit and the next prepare record can wait for the same sync. If a crash keeps only the second, both
+ * transactions are in doubt, and their Commits may arrive in either order.
+ */
+function createSuccessorWorkload(): ParticipantWorkload {
+  // Every run of the sweep sets up anew, and finishes before the next begins.
+  let first: ParticipantTransaction;
+  return {
+    description:
+      "p1 gets the Commit of a deposit and, in the same millisecond, the Prepare of another to that account",
+    setUp(p1) {
+      first = p1.create([deposit(p1.accounts[0] as string, vary("r1"))]);
+      p1.prepare(first);
+      p1.create([deposit(p1.accounts[0] as string, vary("r2"), 5)]);
+    },
+    run(p1) {
+      p1.sendOutcome(first, "commit");
+      p1.prepare(p1.latest);
+    },
+    finish(p1, node) {
+      const second = p1.latest;
+      p1.prepare(second);
+      node.settle();
+      for (const txn of [second, first]) {
+        p1.sendOutcome(txn, "commit");
+        node.settle();
+      }
+      p1.probe([p1.accounts[0] as string]);
+      finishRun(p1, node);
+    },
+  };
+}
+
 /** Crashes p1 at each point of a transaction, and of its first start. */
 export function checkTransactionCrashes(
   work: Exercise,
@@ -292,6 +325,7 @@ export function checkTransactionCrashes(
         finishRun(p1, node);
       },
     },
+    createSuccessorWorkload(),
   );
 }
 
