@@ -149,17 +149,18 @@ test.each<[string, [points: number, days: number | undefined][], number]>([
     18,
   ],
   ["assumed to be on time", [[9, undefined]], 18],
-  [
-    "assumed to be on time, and then given its real time",
-    [
-      [9, undefined],
-      [9, 1],
-    ],
-    16.2,
-  ],
 ])("the mark for work that is %s", async (_, submissions, expected) => {
   for (const [points, days] of submissions) submit(points, days);
   expect((await update()).points).toEqual([expected]);
+});
+
+test("work that is assumed to be on time takes its real time once the instructor confirms that", async () => {
+  submit(9, undefined);
+  submit(9, 1);
+  const { mark } = await update();
+  expect(mark?.status).toBe("held");
+  setPolicy({ setAside: mark!.holds!.map(({ name }) => name!) });
+  expect((await update()).points).toEqual([16.2]);
 });
 
 test("each chapter has its own time, so submitting 05 doesn't make 01 late", async () => {

@@ -254,12 +254,6 @@ export class GradebookStore {
     return all.filter((stored) => !all.some((other) => givesTimeOf(other, stored)));
   }
 
-  /** Returns the submissions that are listed in place of an identical upload without a time. */
-  listRedated(column: string, submitter: string): StoredSubmission[] {
-    const all = this.listIncludingRedated(column, submitter);
-    return all.filter((stored) => all.some((other) => givesTimeOf(stored, other)));
-  }
-
   /** Returns every submission that an intake refers to, including those that `listSubmissions` replaces with a dated one. */
   listIncludingRedated(column: string, submitter: string): StoredSubmission[] {
     const chapter = getChapterSlug(column);
@@ -430,8 +424,11 @@ export function mayGiveTimeOf(
   );
 }
 
-/** The whole upload has to match, because a late one usually repeats the chapters that were finished on time. */
-function givesTimeOf(dated: SubmissionSighting, undated: StoredSubmission): boolean {
+/**
+ * Returns whether a submission stands for one without a time. The whole upload has to match, because a late one usually
+ * repeats the chapters that were finished on time.
+ */
+export function givesTimeOf(dated: SubmissionSighting, undated: StoredSubmission): boolean {
   const { uploadHash } = undated.origin;
   return uploadHash !== undefined && uploadHash === dated.origin.uploadHash && mayGiveTimeOf(dated, undated);
 }

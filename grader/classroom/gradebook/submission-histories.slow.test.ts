@@ -3,7 +3,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, describe, expect, test } from "vitest";
 import { listFiles } from "#engine/course/list-files.ts";
 import { gradeClass } from "../grading/batch.ts";
 import type { JobRunner } from "../grading/job.ts";
@@ -78,6 +78,7 @@ class Term {
   readonly collections: Collection[] = [];
   /** Release 2.0 didn't. */
   hashesUploads = true;
+  readonly setAside: string[] = [];
   readonly #extraDays = new Map<string, number>();
   readonly #policy: GradingPolicy;
   #today = 0;
@@ -98,7 +99,10 @@ class Term {
 
   #readFolder(runs = this.#runs) {
     const extensions = [...this.#extraDays].map(([chapter, days]) => ({ for: "ada", chapter, days }));
-    course.write("class/class.json", JSON.stringify({ ...this.#policy, extensions, runs }));
+    course.write(
+      "class/class.json",
+      JSON.stringify({ ...this.#policy, extensions, runs, setAside: this.setAside }),
+    );
     return course.folder;
   }
 
@@ -288,12 +292,51 @@ test("if --on-time lifts a penalty from release 2.0, a warning says how to resto
   expect(listRecords()).toEqual(records);
 });
 
-test.each([
-  ["points", 0, 7],
-  ["late days", 3, 10],
-])("if dating an upload costs %s, a warning says how to undo that", async (_, graceDays, points) => {
-  const term = new Term(graceDays, undefined);
-  const warning = expect.stringMatching(/work by ada .* counts as late/);
-  expect(await playAll(term, wait, upload(4, false), upload(4, true))).toEqual([points, warning]);
-  expect(await playAll(term, { type: "correct time", index: 0, daysEarlier: 3 })).toEqual([10]);
+/** Plays events, and returns the marks that would be exported for chapter 91 and for the second installment of 92. */
+async function exportAfter(term: Term, ...history: TermEvent[]) {
+  for (const event of history) await term.play(event);
+  const { marks } = (await term.play({ type: "wait", days: 0 })).gradebook.rows[0]!;
+  return [marks[0]!, marks[2]!].map(({ status, points }) => (status === "held" ? status : points));
+}
+
+describe("a late time for an upload that was taken as punctual", () => {
+  const redating = [wait, upload(4, false), upload(4, true)];
+  const giveDeadline: TermEvent = { type: "correct time", index: 0, daysEarlier: 3 };
+
+  test("holds the mark until the upload is given a punctual time too", async () => {
+    const term = new Term(0, undefined);
+    expect(await exportAfter(term, ...redating)).toEqual(["held", 4]);
+    expect(await exportAfter(term, giveDeadline)).toEqual([10, 4]);
+  });
+
+  test("costs its penalty once the instructor sets the punctual one aside", async () => {
+    const term = new Term(0, undefined);
+    await exportAfter(term, ...redating);
+    const { gradebook } = await term.play({ type: "wait", days: 0 });
+    term.setAside.push(gradebook.rows[0]!.marks[0]!.holds![0]!.name!);
+    const { marks } = (await term.play({ type: "wait", days: 0 })).gradebook.rows[0]!;
+    expect(marks.map(({ points }) => points)).toEqual([7, 2.8, 4]);
+  });
+
+  test("holds a later installment that the upload would be late for, but not an earlier one", async () => {
+    const scores = { "91.1": 10, "92.1": 10, "92.2": 10 } as const;
+    const listStatuses = async (week: number) => {
+      const term = new Term(0, undefined);
+      await term.play({ type: "wait", days: 5 });
+      await term.play({ type: "upload", week, delayDays: 0, hasTime: false, scores });
+      const { marks } = (await term.play(giveTime(0))).gradebook.rows[0]!;
+      return marks.slice(1).map(({ status }) => status);
+    };
+    expect(await listStatuses(0)).toEqual(["held", "held"]);
+    expect(await listStatuses(1)).toEqual(["graded", "held"]);
+  });
+
+  test("holds no mark while free late days cover it, but holds a later one that needs those days", async () => {
+    const term = new Term(3, undefined);
+    expect(await exportAfter(term, ...redating)).toEqual([10, 4]);
+    const scores = { "91.1": 10, "92.1": 4, "92.2": 10 } as const;
+    const secondWeek: TermEvent = { type: "upload", week: 1, delayDays: 0, hasTime: true, scores };
+    expect(await exportAfter(term, { type: "wait", days: 2 }, secondWeek)).toEqual([10, "held"]);
+    expect(await exportAfter(term, giveDeadline)).toEqual([10, 10]);
+  });
 });

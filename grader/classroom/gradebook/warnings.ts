@@ -14,7 +14,7 @@ import { GradebookStore, mayGiveTimeOf } from "./store.ts";
 
 /** Lists what may need attention, although it holds no mark: the policy's effects, and disagreements with the platform. */
 export function listWarnings(gradebook: Gradebook): string[] {
-  const { folder, columns, rows } = gradebook;
+  const { folder, rows } = gradebook;
   const store = new GradebookStore(folder.path);
   return [
     ...listIdleStrays(gradebook, store),
@@ -22,7 +22,6 @@ export function listWarnings(gradebook: Gradebook): string[] {
     ...new Set(rows.flatMap(({ marks }) => marks.flatMap((mark) => listIncidents(store, mark)))),
     ...new Set(rows.flatMap((row) => [...listUncountedWork(folder, row)])),
     ...new Set(rows.flatMap(({ marks }) => marks.flatMap(checkUnhashedUpload))),
-    ...columns.flatMap(({ slug }) => checkRedatedUploads(store, slug, rows)),
     ...listColumnWarnings(gradebook),
     ...checkSharedDeadlines(gradebook),
     ...checkTimeZone(folder),
@@ -119,31 +118,6 @@ function checkUnhashedUpload({
   return [
     `${subject}: a late upload has the same code as one that release 2.0 ` +
       "took as punctual, which still counts. If there was only one upload, set the mark with an override.",
-  ];
-}
-
-/** Returns a warning if a late time costs someone points or late days, although it may belong to a second, identical upload. */
-function checkRedatedUploads(store: GradebookStore, column: string, rows: readonly GradebookRow[]): string[] {
-  const key = getColumnKey(column);
-  const isAffected = ({ submitter, submission, otherSubmissions, override, isExcused }: ColumnMark) => {
-    if (!submission || override || isExcused) return false;
-    return [submission, ...otherSubmissions].some(
-      ({ path, origin, daysLate, rawPoints }) =>
-        daysLate > 0 &&
-        (origin.installment ?? key) === key &&
-        (submission.graceDays > 0 ? rawPoints >= submission.points : rawPoints > submission.points) &&
-        store.listRedated(column, submitter.name).some((stored) => stored.path === path),
-    );
-  };
-  const affected = rows.flatMap(({ marks }) =>
-    marks.filter((mark) => mark.column === column && isAffected(mark)),
-  );
-  if (affected.length === 0) return [];
-  const names = joinWords([...new Set(affected.map(({ submitter }) => submitter.name))]);
-  return [
-    `Chapter ${key}: work by ${names} that you took without a time counts as late, because an identical upload has a late time. ` +
-      "If it was also handed in by the deadline, pass the punctual download again, with --on-time, and --times with a CSV file " +
-      "that gives the deadline as its time. Otherwise, the mark is right.",
   ];
 }
 

@@ -21,9 +21,11 @@ export interface UncountedEvidence extends MarkHold {
   readonly isUnowned?: boolean;
   /** The time at which it was handed in, in ISO 8601. Without one, it may have been punctual. */
   readonly submittedAt?: string | undefined;
+  /** What it would earn before any penalty, if it has been graded. Otherwise, it might earn full marks. */
+  readonly rawPoints?: number;
   /** The reason why an upload was rejected, which its owner may see. */
   readonly rejection?: string;
-  /** Returns whether it contradicts an owner's mark. By default, it does if full marks for it would earn more. */
+  /** Returns whether it contradicts an owner's mark. By default, it does if it might earn more. */
   contradicts?(mark: Pick<ColumnMark, "status" | "submission" | "otherSubmissions">): boolean;
 }
 

@@ -8,7 +8,7 @@ import { getChapterSlug } from "../columns.ts";
 import { listUncountedEntries } from "../evidence/entries.ts";
 import type { EvidenceSource, UncountedEvidence } from "../evidence/evidence.ts";
 import { listKinderTerms, listUnseenSubmissions } from "../evidence/statements.ts";
-import { listUnmarkedWork } from "../evidence/submissions.ts";
+import { listRedatedWork, listUnmarkedWork } from "../evidence/submissions.ts";
 import { listSightings, listUnreadUploads } from "../evidence/uploads.ts";
 import { type GradingPolicy, getLatePenalty } from "../policy.ts";
 import { isSameName, type Student } from "../roster.ts";
@@ -42,6 +42,7 @@ export function createHoldRule(
       ...(ofClass.get(column.slug) ?? []),
       ...listKinderTerms(source, column.slug, submitter),
       ...listUnmarkedWork(source, work),
+      ...listRedatedWork(source, work),
     ].filter(({ owners, isUnowned }) => owners.some(isOwner) || (isUnowned && isMissing(work)));
   };
 
@@ -101,15 +102,16 @@ function couldRaise(
   const { maxPoints, extraCredit = 0 } = work.column;
   const daysLate = countDaysLate(evidence.submittedAt, mark);
   const { penaltyPercent } = getLatePenalty(policy, daysLate, policy.late?.graceDays ?? 0);
-  const bestPoints = roundPoints(((maxPoints + extraCredit) * (100 - penaltyPercent)) / 100);
+  const { rawPoints = maxPoints + extraCredit } = evidence;
+  const bestPoints = roundPoints((rawPoints * (100 - penaltyPercent)) / 100);
   return bestPoints > (mark.submission?.points ?? 0);
 }
 
 function couldFreeDays(evidence: UncountedEvidence, { mark }: CountedColumn): boolean {
-  const { graceDays = 0 } = mark.submission ?? {};
-  return (
-    graceDays > 0 && (evidence.contradicts?.(mark) ?? countDaysLate(evidence.submittedAt, mark) < graceDays)
-  );
+  const { graceDays = 0, points = 0 } = mark.submission ?? {};
+  const { rawPoints = points, submittedAt } = evidence;
+  if (graceDays === 0 || rawPoints < points) return false;
+  return evidence.contradicts?.(mark) ?? countDaysLate(submittedAt, mark) < graceDays;
 }
 
 function hasLatePenalty({ mark: { submission, otherSubmissions } }: CountedColumn): boolean {
