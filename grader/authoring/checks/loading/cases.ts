@@ -282,6 +282,13 @@ const globalCases: readonly LoadingCase[] = [
     name: "a module constant that is changed through an alias",
     code: `const initial = { n: 6 };\n${run("{ const state = initial; return ++state.n; }")}`,
   },
+  { name: "a newer class", code: run("new Float16Array(7).length"), error: "Float16Array is not defined" },
+  {
+    name: "newer methods that we don't supply",
+    code: run(
+      "[RegExp.escape, Error.isError, Math.f16round, DataView.prototype.setFloat16, [].values().join].some(Boolean) ? 0 : 7",
+    ),
+  },
   {
     name: "methods that are newer than Node 20",
     code: `export function run() {

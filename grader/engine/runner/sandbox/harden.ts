@@ -11,6 +11,7 @@ import { canonicalizeDataViews } from "../worker/float-arrays.ts";
 import { listHiddenIntrinsics } from "../worker/intrinsics-check.ts";
 import { NativeProxy } from "../worker/metering/cost-rules.ts";
 import { createSafeGlobals, deleteRemovedMembers } from "../worker/safe-globals.ts";
+import { deleteNewerMethods } from "../worker/standard-methods.ts";
 import { isStructuralKey, setOverriding, structuralKeys } from "../worker/write-target.ts";
 
 const frozen = new WeakSet<object>();
@@ -44,6 +45,7 @@ export function freezeTransitively(...roots: unknown[]): void {
  * @param keepsNodeGlobals Leaves `process` and the like in place, so that tests can attack the defenses behind this one.
  */
 export function harden(keepsNodeGlobals: boolean): void {
+  deleteNewerMethods();
   allowAssigningStructuralKeys();
   deleteRemovedMembers(["Array", "RegExp", "Math"]);
   canonicalizeDataViews();

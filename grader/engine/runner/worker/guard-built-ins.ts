@@ -8,6 +8,7 @@ import { installTraps, MisuseError, RecordingContext } from "#lib/sim";
 import { IntrinsicsSnapshot, listHiddenIntrinsics, listIntrinsics } from "./intrinsics-check.ts";
 import { hideSimExports } from "./module-loader.ts";
 import { deleteRemovedMembers, pinLocale } from "./safe-globals.ts";
+import { deleteNewerMethods } from "./standard-methods.ts";
 import { watchWrites } from "./write-target.ts";
 
 let snapshot: IntrinsicsSnapshot | undefined;
@@ -20,6 +21,7 @@ let write: { readonly key: unknown } | undefined;
 export function prepareBuiltIns(): void {
   if (isPrepared) return;
   isPrepared = true;
+  deleteNewerMethods();
   installTraps();
   deleteRemovedMembers();
   pinLocale();
