@@ -75,9 +75,14 @@ export async function observeRun<T>(
     log.stop();
     const calls = log.lines.map(({ text }) => text);
     const { trace, runNumber } = handlers;
-    if (trace.length === 0 || prefersCalls(trace, calls.length))
+    // A long run has been listed in pieces, with its output, before it was known whether its events would be shown.
+    if (trace.length === 0 || prefersCalls(trace, calls.length)) {
+      output.putBack();
       return { result, lines: selectEvents(listCalls(calls, takePrinted(output, log)), filter) };
+    }
     const own = takeOutput(output, log, handlers, ({ run }) => run === runNumber);
+    output.putBack();
+    handlers.putBackRemarks();
     const options = describeRun(result);
     const lister = getLister(trace);
     const { events: listed, rows } = lister.finish(own);
@@ -268,6 +273,11 @@ class HandlerLog implements HandlerObserver {
       this.#takenLines.add(line);
       return { ...position, line, lines: [`     ${call.text}`] };
     });
+  }
+
+  /** Lets `takeRemarks` return every line again. */
+  putBackRemarks(): void {
+    this.#takenLines.clear();
   }
 
   #notePositions(): void {

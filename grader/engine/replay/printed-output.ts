@@ -8,10 +8,22 @@ import { findErrorLocation, listSubmissionFrames } from "../runner/worker/explai
 
 /** The limit per event or call. It keeps an infinite loop that prints from burying the trace. */
 const maxPrintsPerPosition = 500;
+/** The number of positions that can be put back. A run of a million events may print at each. */
+const maxTakenPositions = 50_000;
+
+/** What was printed at one position. `count` includes the prints past the limit. */
+interface PrintedGroup {
+  /** The number of positions at which something was printed before. */
+  readonly order: number;
+  readonly lines: string[];
+  count: number;
+}
 
 /** Collects what the submission prints, grouped by the position in the run at which it did so. */
 export class PrintedOutput {
-  readonly #groups = new Map<string, { lines: string[]; count: number }>();
+  #groups = new Map<string, PrintedGroup>();
+  #taken: [position: string, group: PrintedGroup][] = [];
+  #positionCount = 0;
   readonly #console: Console;
   #text = "";
 
@@ -38,6 +50,15 @@ export class PrintedOutput {
   /** Removes and returns each wanted position at which something was printed, in order, with its formatted lines. */
   take(isWanted = (_position: string) => true): [position: string, lines: string[]][] {
     const wanted = [...this.#groups].filter(([position]) => isWanted(position));
+    this.#taken = this.#taken.concat(wanted);
+    const [oldest] = this.#taken;
+    if (oldest && this.#taken.length > maxTakenPositions + 1) {
+      const lines = ["     » … from here, some printed lines are left out"];
+      this.#taken = [
+        [oldest[0], { ...oldest[1], lines, count: 1 }],
+        ...this.#taken.slice(-maxTakenPositions),
+      ];
+    }
     return wanted.map(([position, { lines, count }]) => {
       this.#groups.delete(position);
       const omitted = count - maxPrintsPerPosition;
@@ -46,9 +67,16 @@ export class PrintedOutput {
     });
   }
 
+  /** Undoes the latest calls of `take`, for when what they returned won't be shown after all. */
+  putBack(): void {
+    this.#groups = new Map(
+      [...this.#taken.splice(0), ...this.#groups].sort(([, a], [, b]) => a.order - b.order),
+    );
+  }
+
   #print(position: string, method: string, values: unknown[]): void {
     if (isUnobserved()) return;
-    const group = this.#groups.get(position) ?? { lines: [], count: 0 };
+    const group = this.#groups.get(position) ?? { order: this.#positionCount++, lines: [], count: 0 };
     if (group.count >= maxPrintsPerPosition) {
       group.count++;
       return;

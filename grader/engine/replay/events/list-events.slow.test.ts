@@ -3,6 +3,7 @@ import { submissionConsole } from "#engine/runner/worker/console.ts";
 import { type Context, Simulation } from "#lib/sim";
 import { formatTraceLines, Trace } from "#lib/trace";
 import { observeRun } from "../observe-run.ts";
+import { PrintedOutput } from "../printed-output.ts";
 import type { EventFilter } from "./select-events.ts";
 
 /** Passes numbered messages back and forth, so that several are in flight wherever a piece ends. */
@@ -56,4 +57,58 @@ test("a forgotten event can be found by its words, and shown in detail", async (
   const { lines } = await replay({ range: [15_000, 15_000] });
   expect(lines.slice(0, 3)).toEqual([line, "", "Event 15000:"]);
   expect(lines[3]).toContain(word);
+});
+
+/** Prints at the first and the last of the given number of timers, in a simulation that records itself. */
+function tick(name: string, count: number): void {
+  let ticks = 0;
+  const createNode = () => ({
+    onStart: (ctx: Context<never, string>) => ctx.setTimer("tick", 1),
+    onMessage() {},
+    onTimer(ctx: Context<never, string>) {
+      if (++ticks === 1 || ticks === count) submissionConsole.log(`${name}${ticks}`);
+      if (ticks < count) ctx.setTimer("tick", 1);
+    },
+  });
+  new Simulation({ seed: 1, nodes: { a: createNode } }).runUntil(1e6);
+}
+
+const listPrinted = (lines: readonly string[]) =>
+  lines.filter((line) => line.includes("»")).map((line) => squeeze(line).split(" ").at(-1));
+
+test("what a long run printed is kept when the test starts another", async () => {
+  const { lines } = await observeRun(() => {
+    tick("long", 70_000);
+    tick("short", 2);
+  });
+  expect(listPrinted(lines)).toEqual(["long1", "long70000", "short1", "short2"]);
+});
+
+test("what a long run printed is kept when its calls are listed instead", async () => {
+  const { lines } = await observeRun(
+    () => {
+      tick("short", 2);
+      tick("long", 70_000);
+    },
+    {},
+    undefined,
+    () => true,
+  );
+  expect(listPrinted(lines)).toEqual(["short1", "short2", "long1", "long70000"]);
+});
+
+test("output that is put back says so if its beginning is gone", async () => {
+  const output = new PrintedOutput();
+  let position = 0;
+  await output.capture(
+    () => String(position),
+    () => {
+      for (; position < 50_010; position++) submissionConsole.log(position);
+    },
+  );
+  output.take();
+  output.putBack();
+  const printed = output.take().flatMap(([, lines]) => lines);
+  expect(printed).toHaveLength(50_001);
+  expect(printed.slice(0, 2)).toEqual([expect.stringContaining("left out"), expect.stringMatching(/ 10$/)]);
 });
