@@ -19,6 +19,19 @@ test.each([
     onlyTest: "in every role, a server handles PreVote, its replies and higher terms (thesis §9.6)",
     seed: 2303,
   },
+  {
+    rule: "a delayed pre-vote may count in a round whose requests haven't left yet",
+    variant: "ready-loop",
+    onlyTest: "in every role, a server handles PreVote, its replies and higher terms (thesis §9.6)",
+    seed: 27000,
+  },
+  {
+    rule: "a delayed pre-vote from an interrupted round may count in such a round too",
+    variant: "ready-loop",
+    onlyTest:
+      "hearing from a leader cancels a round of PreVote, however late the grants arrive (thesis §9.6)",
+    seed: 27002,
+  },
 ])("$rule", async ({ variant, onlyTest, seed }) => {
   const grader = await Grader.open({ root: projectRoot });
   onTestFinished(() => grader.close());

@@ -22,8 +22,22 @@ interface Poll {
   readonly asked: Set<NodeId>;
   /** The time of each server's latest grant. */
   readonly grants: Map<NodeId, number>;
+  /** The servers whose pre-vote has arrived since the latest request, which the server must therefore have counted. */
+  readonly counted: Set<NodeId>;
   readonly denials: Set<NodeId>;
   lastAskedMs: number;
+}
+
+function createPoll(term: number, log: LogVersion, lastAskedMs: number): Poll {
+  return {
+    term,
+    log,
+    asked: new Set(),
+    grants: new Map(),
+    counted: new Set(),
+    denials: new Set(),
+    lastAskedMs,
+  };
 }
 
 /** Returns whether a message makes a candidate for `term` step down. */
@@ -44,6 +58,8 @@ export class CandidateRules {
   #latestReset = { atMs: 0, cause: "", isVote: false };
   /** The last time at which the timer may have been reset without starting a round of PreVote, as by a vote. */
   #extendedMs = 0;
+  /** A round of PreVote that may have begun while its requests are held. A grant from an earlier round can count in it. */
+  #unseenPreVote: Poll | undefined;
 
   constructor(state: ServerState) {
     this.#state = state;
@@ -52,6 +68,7 @@ export class CandidateRules {
   onStart(): void {
     this.election = undefined;
     this.preVote = undefined;
+    this.#unseenPreVote = undefined;
     this.#earliestReset = { atMs: this.#state.node.nowMs, cause: "started" };
     this.allowReset("started");
   }
@@ -145,14 +162,7 @@ export class CandidateRules {
         anomalies.needlessElection.of(self),
         `${self} ${action}, but its configuration is empty. Expected it to wait until it is added`,
       );
-    return {
-      term,
-      log,
-      asked: new Set(),
-      grants: new Map(),
-      denials: new Set(),
-      lastAskedMs: state.node.nowMs,
-    };
+    return createPoll(term, log, state.node.nowMs);
   }
 
   #startElection(term: number, log: LogVersion): Poll {
@@ -201,10 +211,12 @@ export class CandidateRules {
     );
   }
 
-  /** Returns the PreVote in progress for `term`, unless a leader has interrupted it. */
+  /** Returns the PreVote that is or may be in progress for `term`, unless a leader has interrupted it. */
   #getOpenPreVote(term: number): Poll | undefined {
-    const poll = this.preVote;
-    return poll?.term === term && poll.lastAskedMs >= (this.#state.contact?.atMs ?? 0) ? poll : undefined;
+    const { contact, node } = this.#state;
+    const unseen = this.#unseenPreVote;
+    const polls = [this.preVote, unseen && node.nowMs - unseen.lastAskedMs <= lagMs ? unseen : undefined];
+    return polls.find((poll) => poll?.term === term && poll.lastAskedMs >= (contact?.atMs ?? 0));
   }
 
   onRequest(to: NodeId, request: RequestVote | PreVote): void {
@@ -231,6 +243,7 @@ export class CandidateRules {
         `${self} sent ${type} to ${to}. Expected it to ask only the other members of its latest configuration, ${listIds(members)}`,
       );
     poll.lastAskedMs = state.node.nowMs;
+    poll.counted.clear();
     poll.asked.add(to);
     if (poll.asked.size > 1) return;
     const listMissing = () => members.filter((id) => id !== self && !poll.asked.has(id));
@@ -260,7 +273,8 @@ export class CandidateRules {
     const open = this.#getOpenPreVote(term);
     const fresh = this.#startPoll(term, action, log);
     // A new round for the same term looks just like a retransmission.
-    if (!open) this.#checkTimerExpired(action);
+    if (!open || open === this.#unseenPreVote) this.#checkTimerExpired(action);
+    this.#unseenPreVote = undefined;
     this.#latestReset = { atMs: fresh.lastAskedMs, cause: action, isVote: false };
     if (open) this.#discardOldGrants(open);
     this.preVote =
@@ -310,12 +324,15 @@ export class CandidateRules {
 
   onPreVote(from: NodeId, { term, voteGranted }: PreVoteReply): void {
     const state = this.#state;
+    if (!voteGranted) return;
+    this.#allowUnseenPreVote(from, term);
     const poll = this.preVote;
-    if (!voteGranted || poll?.term !== term) return;
+    if (poll?.term !== term) return;
     poll.grants.set(from, state.node.nowMs);
+    poll.counted.add(from);
     const { members } = poll.log.configuration;
     const askedMs = poll.lastAskedMs;
-    const hasGranted = (id: NodeId) => id === self || (poll.grants.get(id) ?? -1) >= askedMs;
+    const hasGranted = (id: NodeId) => id === self || poll.counted.has(id);
     if (!isMajority(members, hasGranted)) return;
     state.expectSoon(
       () =>
@@ -328,6 +345,18 @@ export class CandidateRules {
         `${self} has pre-votes for term ${term} from ${listIds(members.filter(hasGranted))}, which are ` +
         `a majority of the members ${listIds(members)}. Expected it to start the election, but it didn't`,
     );
+  }
+
+  /** Records a grant that arrives outside any round that has been seen, if the election timer may have just started one. */
+  #allowUnseenPreVote(from: NodeId, term: number): void {
+    const { node, config, log, isLeading, minTerm } = this.#state;
+    const open = this.#getOpenPreVote(term);
+    if ((open && open === this.preVote) || isLeading || term <= minTerm) return;
+    if (!node.mayBeHoldingMessages) return;
+    if (node.nowMs + maxBatchMs - this.#earliestReset.atMs < config.electionMinMs) return;
+    this.#unseenPreVote = open ?? createPoll(term, log, node.nowMs);
+    this.#unseenPreVote.lastAskedMs = node.nowMs;
+    this.#unseenPreVote.grants.set(from, node.nowMs);
   }
 
   /** Checks the first sign that the server leads `term`, and returns the log with which it won. */
