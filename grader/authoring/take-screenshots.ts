@@ -72,6 +72,7 @@ try {
   await page.getByRole("button", { name: "See the run" }).click();
   await page.locator("#results .handler-summary", { hasText: "crashes" }).waitFor();
   await page.getByText("No type errors").waitFor();
+  await page.getByRole("button", { name: "Stop", exact: true }).waitFor({ state: "hidden" });
   await page.screenshot({
     path: join(projectRoot, "chapters/images/workbench.png"),
     style: ".cm-cursor { display: none !important }",
