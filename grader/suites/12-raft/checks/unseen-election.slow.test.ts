@@ -5,6 +5,14 @@ import { buildVariantOverlay } from "#engine/variants/variants.ts";
 
 const chapter = "12-raft";
 
+async function runTest(variant: string, onlyTest: string, seed: number) {
+  const grader = await Grader.open({ root: projectRoot });
+  onTestFinished(() => grader.close());
+  const overlay = buildVariantOverlay(projectRoot, chapter, variant);
+  const { parts } = await grader.grade({ chapter, overlay, parts: ["12.7"], onlyTest, seed });
+  return parts[0]?.tests.find(({ name }) => name === onlyTest)?.outcome;
+}
+
 test.each([
   {
     rule: "a PreVote may follow an election whose requests were dropped before they left",
@@ -32,10 +40,19 @@ test.each([
       "hearing from a leader cancels a round of PreVote, however late the grants arrive (thesis §9.6)",
     seed: 27002,
   },
+  {
+    rule: "a round of PreVote may reset the election timer, and be ended by a higher term before its requests leave",
+    variant: "drops-held-pre-votes",
+    onlyTest: "in every role, a server handles PreVote, its replies and higher terms (thesis §9.6)",
+    seed: 2,
+  },
 ])("$rule", async ({ variant, onlyTest, seed }) => {
-  const grader = await Grader.open({ root: projectRoot });
-  onTestFinished(() => grader.close());
-  const overlay = buildVariantOverlay(projectRoot, chapter, variant);
-  const { parts } = await grader.grade({ chapter, overlay, parts: ["12.7"], onlyTest, seed });
-  expect(parts[0]?.tests.find(({ name }) => name === onlyTest)?.outcome).toMatchObject({ status: "passed" });
+  expect(await runTest(variant, onlyTest, seed)).toMatchObject({ status: "passed" });
+});
+
+test("a missed quorum names the servers that granted, even if another round has begun since", async () => {
+  const title =
+    "a pre-vote is never a vote, and a vote outlasts PreVote, CheckQuorum and crashes (thesis §9.6)";
+  const outcome = await runTest("majority-starts-another-round", title, 0);
+  expect(outcome?.message).toContain("from [n1, n2, n3], which are a majority");
 });

@@ -204,6 +204,13 @@ export class CandidateRules {
     return node.nowMs - this.#earliestReset.atMs >= config.electionMinMs;
   }
 
+  /** Returns whether the election timer may have just started a round of PreVote, none of whose requests has left. */
+  mayBeHoldingPreVotes(): boolean {
+    const { node, config, isLeading } = this.#state;
+    if (!config.preVote || isLeading || !node.mayBeHoldingMessages) return false;
+    return node.nowMs + maxBatchMs - this.#earliestReset.atMs >= config.electionMinMs;
+  }
+
   /** Returns whether a recent input may have ended a candidacy for `term`. Requests that are still held may then be dropped. */
   mayHaveLost(term: number): boolean {
     return (
@@ -332,8 +339,8 @@ export class CandidateRules {
     poll.counted.add(from);
     const { members } = poll.log.configuration;
     const askedMs = poll.lastAskedMs;
-    const hasGranted = (id: NodeId) => id === self || poll.counted.has(id);
-    if (!isMajority(members, hasGranted)) return;
+    const granters = members.filter((id) => id === self || poll.counted.has(id));
+    if (!isMajority(members, (id) => granters.includes(id))) return;
     state.expectSoon(
       () =>
         state.maxTerm >= term ||
@@ -342,18 +349,16 @@ export class CandidateRules {
         this.#latestReset.isVote,
       anomalies.missedQuorum.of(self),
       () =>
-        `${self} has pre-votes for term ${term} from ${listIds(members.filter(hasGranted))}, which are ` +
+        `${self} has pre-votes for term ${term} from ${listIds(granters)}, which are ` +
         `a majority of the members ${listIds(members)}. Expected it to start the election, but it didn't`,
     );
   }
 
   /** Records a grant that arrives outside any round that has been seen, if the election timer may have just started one. */
   #allowUnseenPreVote(from: NodeId, term: number): void {
-    const { node, config, log, isLeading, minTerm } = this.#state;
+    const { node, log, minTerm } = this.#state;
     const open = this.#getOpenPreVote(term);
-    if ((open && open === this.preVote) || isLeading || term <= minTerm) return;
-    if (!node.mayBeHoldingMessages) return;
-    if (node.nowMs + maxBatchMs - this.#earliestReset.atMs < config.electionMinMs) return;
+    if ((open && open === this.preVote) || term <= minTerm || !this.mayBeHoldingPreVotes()) return;
     this.#unseenPreVote = open ?? createPoll(term, log, node.nowMs);
     this.#unseenPreVote.lastAskedMs = node.nowMs;
     this.#unseenPreVote.grants.set(from, node.nowMs);

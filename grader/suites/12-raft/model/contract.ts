@@ -124,9 +124,11 @@ export class RaftContract {
     }
   }
 
-  /** An election is never seen if a message ends it while all of its RequestVotes are still waiting in a batch. */
+  /** An election or a round of PreVote is never seen if a message ends it while all of its requests are waiting in a batch. */
   #allowLostElections(message: RaftMessage): void {
     const { minTerm, maxTerm } = this.#state;
+    if (endsCandidacy(message, minTerm) && this.candidate.mayBeHoldingPreVotes())
+      this.candidate.allowReset("may have started a round of PreVote");
     for (let term = minTerm + 1; term <= maxTerm + 1 && endsCandidacy(message, term); term++) {
       if (!this.candidate.mayHaveJustStarted(term)) continue;
       this.#voter.allowUnsentVote(term, self);
