@@ -1,3 +1,4 @@
+import { validateRegExpLiteral } from "@eslint-community/regexpp";
 import { getChapterImports, listChapterImports } from "../course/layers.ts";
 import {
   type AstNode,
@@ -129,8 +130,22 @@ function describeUnsupportedSyntax(node: AstNode): string | undefined {
     return "has an `accessor` field, which Node 20 can't run; use a plain field";
   if (type === "VariableDeclaration" && (node.kind === "using" || node.kind === "await using"))
     return "has a `using` declaration, which Node 20 can't run; use try and finally";
+  if (type === "Literal" && "regex" in node) return describeUnsupportedPattern(node.regex);
   if (type === "TSExportAssignment") return "uses `export =`; write `export` before each declaration instead";
   return type === "TSExternalModuleReference" ? "uses require; write `import { … } from` instead" : undefined;
+}
+
+/** The engine can't be the only judge, since a browser accepts patterns that Node 20 rejects, such as `/(?i:a)/`. */
+function describeUnsupportedPattern({ pattern, flags }: ESTree.RegExpLiteral["regex"]): string | undefined {
+  try {
+    validateRegExpLiteral(`/${pattern}/${flags}`, { ecmaVersion: 2024 });
+    new RegExp(pattern, flags); // An engine has limits of its own, such as on the number of groups.
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    const reason = error.message.slice(error.message.lastIndexOf(": ") + 2).toLowerCase();
+    return `has a regular expression that isn't valid in Node 20 (${reason}); rewrite it`;
+  }
 }
 
 function checkAsync(node: AstNode, report: ReportViolation): void {
