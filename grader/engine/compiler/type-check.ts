@@ -1,6 +1,6 @@
-import { existsSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { basename, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { displayPath } from "#support/files.ts";
 import { runProcess } from "#support/subprocess.ts";
 import { projectRoot } from "../course/paths.ts";
@@ -30,9 +30,25 @@ export async function typeCheck(
   base?: string,
 ): Promise<TypeDiagnostic[]> {
   const files = listOverlayFiles(overlay).flatMap((file) => findFile(overlay, file) ?? []);
-  const config = { ...buildTypeConfig(root, overlay, files), ...(base && { extends: base }) };
+  const gathered = gatherFiles(files, join(folder, "sources"));
+  const config = { ...buildTypeConfig(root, overlay, gathered), ...(base && { extends: base }) };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
-  return parseDiagnostics(await runTsc(folder), folder, files);
+  const originals = new Map(gathered.map((path, i) => [path, files[i]]));
+  return parseDiagnostics(await runTsc(folder), folder, originals);
+}
+
+/**
+ * Copies files to `folder`, unless they are in one folder already. Otherwise tsc would resolve an import to the file beside
+ * the importing one, even if the overlay replaces that file.
+ */
+function gatherFiles(files: readonly string[], folder: string): readonly string[] {
+  if (new Set(files.map((path) => dirname(path))).size <= 1) return files;
+  mkdirSync(folder, { recursive: true });
+  return files.map((path) => {
+    const copy = join(folder, basename(path));
+    copyFileSync(path, copy);
+    return copy;
+  });
 }
 
 /** Returns the contents of a tsconfig.json for some of a submission's files, which are given as absolute paths. */
@@ -64,7 +80,11 @@ function mapLayerPaths(overlay: Overlay): { [specifier: string]: string[] } {
   );
 }
 
-function parseDiagnostics(output: string, folder: string, files: readonly string[]): TypeDiagnostic[] {
+function parseDiagnostics(
+  output: string,
+  folder: string,
+  originals: ReadonlyMap<string, string | undefined>,
+): TypeDiagnostic[] {
   const diagnostics: TypeDiagnostic[] = [];
   const config = /tsconfig\.json(?:\((\d+),\d+\): error TS\d+: (.*)|'\.)$/m.exec(output);
   if (config) {
@@ -75,8 +95,8 @@ function parseDiagnostics(output: string, folder: string, files: readonly string
   for (const line of output.split(/\r?\n/)) {
     const [, path, lineNumber, text] = /^(.+?)\((\d+),\d+\): error TS\d+: (.*)$/.exec(line) ?? [];
     if (path === undefined || text === undefined) continue;
-    const file = resolve(folder, path);
-    if (files.includes(file))
+    const file = originals.get(resolve(folder, path));
+    if (file !== undefined)
       diagnostics.push({
         file: basename(file),
         message: `${displayPath(file)}:${lineNumber} ${removeInstallAdvice(text)}`,
