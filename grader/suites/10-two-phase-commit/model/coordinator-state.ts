@@ -10,9 +10,13 @@ export class Exchange {
   outcomeCount = 0;
   lastCommitMs: number | undefined;
   lastVoteOrInquiryMs = Number.NEGATIVE_INFINITY;
-  hasAcked = false;
+  ackCount = 0;
   /** When the current incarnation first received an Ack. */
   ackMs: number | undefined;
+
+  get hasAcked(): boolean {
+    return this.ackCount > 0;
+  }
 }
 
 /** One submitted transaction. Its ID and outcome are whatever the coordinator's messages first say they are. */
@@ -57,4 +61,9 @@ export function describeVotes(txn: CoordinatorTransaction): string {
   if (example)
     return `${txn.id} has no yes vote from ${missing.length} of its ${txn.exchanges.size} participants, such as ${example}`;
   return `${txn.id} has ${missing.length > 0 ? `no yes vote from ${missing.join(", ")}` : "all its votes"}`;
+}
+
+/** Returns whether the coordinator has a reason to abort before the timeout. */
+export function canAbortEarly(txn: CoordinatorTransaction): boolean {
+  return txn.hasInquiry === true || listPeers(txn, ({ hasVotedNo }) => hasVotedNo).length > 0;
 }
