@@ -200,7 +200,7 @@ export function proposeWhenIdle(scene: RaftScene): void {
 export function proposeFirstEntry(scene: RaftScene): void {
   scene.run.step("n1 won an election with an empty log, n2 answered its heartbeat, and it got Propose");
   scene.win();
-  if (scene.state.log.entries.length > 0) return;
+  if (!scene.state.isLeading || scene.state.log.entries.length > 0) return;
   scene.replicateTo("n2");
   scene.propose();
   scene.awaitHeartbeat();

@@ -170,8 +170,12 @@ export class RaftScene {
   campaign(): boolean {
     const { actions, contract } = this.model;
     const before = contract.candidate.election;
-    this.node.network.inFlight.length = 0;
+    const { inFlight } = this.node.network;
+    inFlight.length = 0;
     actions.timeOut();
+    // Only its first request need have left.
+    const isAsked = (id: NodeId) => id === self || inFlight.some(({ to }) => to === id);
+    if (!this.state.members.every(isAsked)) this.node.settle();
     const { preVote } = contract.candidate;
     if (preVote) {
       for (const id of this.state.members)
