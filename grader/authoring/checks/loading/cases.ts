@@ -284,6 +284,11 @@ const globalCases: readonly LoadingCase[] = [
   },
   { name: "a newer class", code: run("new Float16Array(7).length"), error: "Float16Array is not defined" },
   {
+    name: "a newer regular expression",
+    code: run('/(?i:a)/.test("A") ? 7 : 0'),
+    error: "isn't valid in Node 20",
+  },
+  {
     name: "newer methods that we don't supply",
     code: run(
       "[RegExp.escape, Error.isError, Math.f16round, DataView.prototype.setFloat16, [].values().join].some(Boolean) ? 0 : 7",
