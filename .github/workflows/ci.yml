@@ -27,7 +27,7 @@ jobs:
       fail-fast: false
       matrix:
         os: ${{ fromJSON(vars.FULL_CI == 'true' && '["ubuntu-latest", "macos-latest", "windows-latest"]' || '["ubuntu-latest"]') }}
-        node: ${{ fromJSON(vars.FULL_CI == 'true' && '["20.19", "lts/*"]' || '["lts/*"]') }}
+        node: ${{ fromJSON(vars.FULL_CI == 'true' && '["26.0", "lts/*"]' || '["lts/*"]') }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 20
     steps:

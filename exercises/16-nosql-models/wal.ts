@@ -99,7 +99,7 @@ function encodeBatch(batch: readonly Bytes[]): Bytes {
 /** Splits a frame's body into its records. */
 function decodeBatch(body: Bytes): Bytes[] {
   const records: Bytes[] = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const end = at + 4 + decodeUint32(body, at);
     records.push(body.slice(at + 4, end));
     at = end;

@@ -103,7 +103,7 @@ async function connectToMarionette(port: number) {
   const chunks = socket[Symbol.asyncIterator]();
   // A packet is its length in bytes, a colon, and JSON.
   const receive = async () => {
-    for (let text = ""; ; ) {
+    for (let text = ""; ;) {
       const { value, done } = await chunks.next();
       if (done) throw new Error("Firefox closed the connection");
       text += value;

@@ -5,7 +5,7 @@
 
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, expect, inject, test, vi } from "vitest";
 import { storeIntake, updateGradebook } from "#classroom/gradebook/build-gradebook.ts";
 import { type ClassFolder, readClassFolder } from "#classroom/gradebook/class-folder.ts";
@@ -441,7 +441,7 @@ async function checkTerm(
   for (const name of ["gradebook", "reports"]) removePath(join(course.path, "class", name));
   const term = new Term(platform);
   const printed: string[] = [];
-  const log = vi.spyOn(console, "log").mockImplementation((line = "") => printed.push(line));
+  const log = vi.spyOn(console, "log").mockImplementation((line = "") => printed.push(String(line)));
   try {
     let holds: string[] = [];
     for (const [order, event] of history.entries()) {

@@ -135,7 +135,7 @@ export async function previewMarks(
   // In a folder from release 2.0 or 2.1, the files for Canvas are the only record of what was exported.
   for (const name of [classFiles.store, join(classFiles.reports, "canvas")])
     if (existsSync(join(folder.path, name)))
-      // On Windows, `cpSync` of Node 22 and 24 can end the process if a path isn't ASCII.
+      // On Windows, `cpSync` of some releases of Node can end the process if a path isn't ASCII.
       await cp(join(folder.path, name), join(copy.path, name), {
         recursive: true,
         // The traces are most of the store, and affect no mark.

@@ -5,7 +5,7 @@
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
 import { FileSaver } from "#book/editor/storage/file-saver.ts";
 import { createBrowserStorage, createFolderStorage } from "#book/editor/storage/file-storage.ts";

@@ -114,7 +114,7 @@ describe("following the advice leads to a verdict", () => {
     ],
   ])("for %s", async (_name, log, initialOptions = {}) => {
     const messages: string[] = [];
-    for (let options: LogOptions | undefined = initialOptions; options; ) {
+    for (let options: LogOptions | undefined = initialOptions; options;) {
       const message = await check(log, options);
       expect(messages).not.toContain(message);
       messages.push(message);

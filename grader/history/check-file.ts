@@ -77,7 +77,7 @@ async function runCheckerProcess(
   const args = [...flags, await bundleProgram("history-checker"), JSON.stringify(request)];
   const child = new Subprocess(process.execPath, args, {
     stdio: [request.path === undefined ? "inherit" : "ignore", "ignore", "pipe", "ipc"],
-    // The checker opens no connections, and loading a corporate proxy's certificates triples Node 20's startup time.
+    // The checker opens no connections, and loading a corporate proxy's certificates can slow Node's startup.
     env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
   });
   const releaseSignals = onTerminationSignal(() => void child.kill());

@@ -22,15 +22,11 @@ const options = {
   tagHandlers: { inst: (text: unknown) => text },
 } as const;
 
-/** Matches strings, characters, comments, symbolic numbers, long numbers and closing braces. */
-const specialTokens = /"[^"\\]*(?:\\.[^"\\]*)*"|\\.|;.*|##[\w-]+|(?<=^|[\s,[({])[-+]?\d{16}[\w.+-]*|\}/g;
+/** Matches strings, characters, comments, symbolic numbers and long numbers. */
+const specialTokens = /"[^"\\]*(?:\\.[^"\\]*)*"|\\.|;.*|##[\w-]+|(?<=^|[\s,[({])[-+]?\d{16}[\w.+-]*/g;
 
-/**
- * Works around edn-data, which rounds large integers, joins the tokens on both sides of a comment, and drops the last
- * key of a map if it has no value. To expose the last case, every map and set gets two extra elements, "$" and 0.
- */
+/** Protects large integers, which edn-data would round, and spells the other special tokens in a way that it reads. */
 function prepareToken(token: string): string {
-  if (token === "}") return " $ 0}";
   if (token.startsWith(";")) return " ";
   if (token.startsWith("##")) return token.slice(2);
   return token.startsWith("\\")
@@ -62,7 +58,7 @@ const flatField =
 /** Parses the commonest kind of event several times as fast as edn-data does. Returns undefined for any other. */
 function parseFlatEvent(text: string): EntryFields | undefined {
   const fields: { [name: string]: Json } = {};
-  for (flatField.lastIndex = 1; flatField.lastIndex < text.length - 1; ) {
+  for (flatField.lastIndex = 1; flatField.lastIndex < text.length - 1;) {
     const match = flatField.exec(text);
     if (!match || Object.hasOwn(fields, match[1]!)) return undefined;
     fields[match[1]!] = match[2] === undefined ? (match[3] ?? match[4] ?? null) : Number(match[2]);
@@ -71,7 +67,7 @@ function parseFlatEvent(text: string): EntryFields | undefined {
 }
 
 function parseNestedEvent(text: string, meaningful: ReadonlySet<string>): EntryFields {
-  const pairs = getPairs(parse(text) as { map: [EdnValue, EdnValue][] });
+  const pairs = (parse(text) as { map: [EdnValue, EdnValue][] }).map;
   const fields: { [name: string]: Json } = {};
   const isNemesis = pairs.some(([key, value]) => isKeyword(key, "process") && isKeyword(value, "nemesis"));
   if (isNemesis) return { process: ":nemesis" };
@@ -88,12 +84,6 @@ function isKeyword(value: EdnValue, name: string): boolean {
   return (value as { key?: string } | null)?.key === name;
 }
 
-function getPairs({ map }: { map: [EdnValue, EdnValue][] }): [EdnValue, EdnValue][] {
-  const [marker] = map?.pop() ?? [];
-  if ((marker as { sym?: string } | null)?.sym !== "$") throw new Error("a map has a key without a value");
-  return map;
-}
-
 function toJson(value: EdnValue): Json {
   // Integers that a double can't hold have already become strings.
   if (typeof value === "bigint") return Number(value);
@@ -103,8 +93,8 @@ function toJson(value: EdnValue): Json {
   if ("sym" in value) throw new Error(`${value.sym} is not a number, string, keyword or collection`);
   if ("tag" in value) return { [`#${value.tag}`]: toJson(value.val) };
   if ("set" in value) {
-    const elements = value.set.slice(0, -2).map((element) => canonical(toJson(element)));
+    const elements = value.set.map((element) => canonical(toJson(element)));
     return { "#set": elements.sort().map((element) => JSON.parse(element)) };
   }
-  return Object.fromEntries(getPairs(value).map(([key, item]) => [canonical(toJson(key)), toJson(item)]));
+  return Object.fromEntries(value.map.map(([key, item]) => [canonical(toJson(key)), toJson(item)]));
 }

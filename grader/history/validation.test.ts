@@ -21,7 +21,7 @@ describe("validation", () => {
     [event("invoke") + event("ok").replace(":value nil", ""), "2: This read succeeded but has no value"],
     [event("invoke", ":index 3") + event("ok", ":index 3"), "2: Expected an index above 3"],
     [event("invoke", ":value 1"), "1: Invalid EDN: :value appears twice"],
-    [event("invoke", ":time"), "1: Invalid EDN: a map has a key without a value"],
+    [event("invoke", ":time"), "1: Invalid EDN: Map literal must contain an even number of forms"],
     [edn("write | nul"), "1: Invalid EDN: nul is not"],
     [edn("write | [1)"), "1: Expected ], got )"],
     [edn(`write | ${"[".repeat(300)}`), "1: This entry is nested over 200 deep"],

@@ -15,8 +15,5 @@ export function replaceFile(path: string, content: string | Uint8Array, options?
 /**
  * Deletes a file, a link, or a folder with all that it holds. A missing path is no error, and one that is in use is tried
  * again for up to two seconds.
- *
- * Use it instead of `rmSync`. On Windows, that function of Node 24.0 to 24.13.0 deletes nothing, or ends the process, if
- * the path has a character such as the é in José. Even the temporary folder has the user's name in its path.
  */
 export function removePath(path: string): void;

@@ -1,5 +1,4 @@
-import { lstatSync, readdirSync, renameSync, rmdirSync, unlinkSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { renameSync, rmSync, writeFileSync } from "node:fs";
 
 const maxAttempts = 40;
 const retryMs = 50;
@@ -41,21 +40,11 @@ export function replaceFile(path, content, { flush = false } = {}) {
 export function removePath(path) {
   for (let attempt = 1; ; attempt++) {
     try {
-      return removeTree(path);
+      return rmSync(path, { recursive: true, force: true });
     } catch (error) {
       // A process that was just killed may still add a file to a folder.
       if (!(isInUse(error) || error.code === "ENOTEMPTY") || attempt === maxAttempts) throw error;
       pause();
     }
-  }
-}
-
-function removeTree(path) {
-  try {
-    if (!lstatSync(path).isDirectory()) return unlinkSync(path);
-    for (const name of readdirSync(path)) removeTree(join(path, name));
-    rmdirSync(path);
-  } catch (error) {
-    if (error.code !== "ENOENT") throw error;
   }
 }

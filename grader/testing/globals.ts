@@ -74,9 +74,6 @@ export function installGlobals(realm: Realm, timers: NodeTimers, require: RealmR
     Reflect.set(global.Atomics, name, createRefusal(realm, `Atomics.${name}`));
   global.FinalizationRegistry.prototype.register = () => {};
   Object.defineProperty(global, Symbol.toStringTag, { value: "global", configurable: true });
-  // Older versions of Node add these to the main realm only.
-  for (const name of ["dispose", "asyncDispose"])
-    if (!(name in global.Symbol)) Reflect.set(global.Symbol, name, Reflect.get(Symbol, name));
   hideRealClock(realm);
 }
 

@@ -229,7 +229,7 @@ describe("a workbook that npx made", () => {
     const cache = createFolder({ "package.json": JSON.stringify({ dependencies: { workbook: source } }) });
     const lines: string[] = [];
     for (const stream of ["log", "error"] as const) {
-      const spy = vi.spyOn(console, stream).mockImplementation((line) => lines.push(line));
+      const spy = vi.spyOn(console, stream).mockImplementation((line) => lines.push(String(line)));
       onTestFinished(() => spy.mockRestore());
     }
     return [runCreate(pack(join(cache, "node_modules/workbook"), files), args), lines.join("\n")];

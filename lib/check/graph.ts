@@ -261,7 +261,7 @@ export class Graph<E extends GraphEdge> {
         const parent = path[path.length - 1];
         if (parent !== undefined) lowLinks[parent] = Math.min(lowLinks[parent]!, lowLinks[node]!);
         if (lowLinks[node] !== discoveryTimes[node]) continue;
-        for (let member = -1; member !== node; ) {
+        for (let member = -1; member !== node;) {
           member = stack.pop()!;
           isOnStack[member] = 0;
           components[member] = node;

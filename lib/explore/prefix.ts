@@ -24,7 +24,7 @@ export function takePrefix(
   if (!prefix) return { row: origin, path };
   let row = origin;
   space.enforcesBudgets = false;
-  for (let taken = 0; ; ) {
+  for (let taken = 0; ;) {
     const { moves, rows, violations } = listMoves(space, row);
     const cannotStart = moves.length === 0 && !haveAllStarted(space, row);
     const failure = trustsFields ? undefined : violations.find(({ outcome }) => !outcome);

@@ -7,7 +7,7 @@
  */
 export function removeChunks<Item>(getItems: () => Item[], tryRemove: (chunk: Item[]) => boolean): void {
   for (let size = getItems().length; size >= 1; size = Math.floor(size / 2)) {
-    for (let end = getItems().length; end > 0; ) {
+    for (let end = getItems().length; end > 0;) {
       const start = Math.max(0, end - size);
       const wasRemoved = tryRemove(getItems().slice(start, end));
       end = Math.min(start, wasRemoved ? getItems().length : start);

@@ -130,7 +130,7 @@ class Shrinker<Impl> {
   #runPasses(): void {
     this.#tryFamilies();
     this.#trySamples(initialSampleCount);
-    for (let previous = ""; previous !== formatReplay(this.best); ) {
+    for (let previous = ""; previous !== formatReplay(this.best);) {
       previous = formatReplay(this.best);
       this.#removeGroups(() => groupRelatedFaults(this.#faults));
       this.#removeGroups(() => this.#faults.map((fault) => [fault]));

@@ -37,7 +37,7 @@ function parseCreateTable(tokens: Tokenizer): Statement {
   const table = tokens.readName();
   // Skip the column definitions, which may contain nested parentheses, as in `DECIMAL(12, 2)`.
   tokens.expect("(");
-  for (let depth = 1; depth > 0; ) {
+  for (let depth = 1; depth > 0;) {
     if (tokens.accept("(")) depth++;
     else if (tokens.accept(")")) depth--;
     else tokens.next("a closing parenthesis");

@@ -72,7 +72,7 @@ export class FieldFilter {
    */
   #findFields(value: unknown): { [name: string]: unknown } {
     const found = new Map<string, unknown>();
-    for (let level = [value]; level.length > 0; ) {
+    for (let level = [value]; level.length > 0;) {
       const atThisDepth = new Map<string, unknown[]>();
       const deeper: unknown[] = [];
       for (const object of level) {

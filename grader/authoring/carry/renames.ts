@@ -113,7 +113,7 @@ const compilerOptions: ts.CompilerOptions = {
   target: ts.ScriptTarget.ESNext,
   module: ts.ModuleKind.Preserve,
   customConditions: ["solutions"],
-  lib: ["lib.es2023.d.ts"],
+  lib: ["lib.es2025.d.ts"],
   types: [],
 };
 

@@ -7,8 +7,8 @@ import { projectRoot } from "#engine/course/paths.ts";
 import { removePath } from "#support/move-file.mjs";
 import { readOutput, runProcessSync, Subprocess } from "#support/subprocess.ts";
 
-/** The oldest supported release line. Its npm, 10.8, is the one that loses `--` in PowerShell. */
-const nodeVersion = "20";
+/** The oldest supported release line. */
+const nodeVersion = "26";
 /** A browser gives a second download of the course a name like this, with spaces and parentheses. */
 const courseName = "My Workbook (1)";
 const installTimeoutMs = 300_000;

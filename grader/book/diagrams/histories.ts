@@ -73,7 +73,7 @@ export function renderHistories(
   const half = width / 2 - 16;
   const content = [];
   let y = 0;
-  for (let i = 0; i < all.length; ) {
+  for (let i = 0; i < all.length;) {
     const next = all.slice(i, i + 2);
     const isPair = isWide && next.length === 2 && next.every(([, bars]) => scaleTime(bars, half));
     const row = next

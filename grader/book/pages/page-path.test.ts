@@ -25,7 +25,7 @@ function followNext(start: string, definition: PathDefinition, choice?: string) 
   const path = new LearningPath(parts, definition, choice);
   const visited = [];
   let name = start;
-  for (let id = ""; ; ) {
+  for (let id = ""; ;) {
     const pages = chapters.get(name) ?? [];
     const page = pages.find((each) => id === "" || each.id === id);
     if (!page) return { visited, end: name };

@@ -27,7 +27,7 @@ const listIds = (text: string) => new Set([...text.matchAll(/ id="([^"]+)"/g)].m
 test("following Next from chapter 01 visits every part and reading of the cores, and ends at the summary", () => {
   const visited: string[] = [];
   let name = coreChapters[0] as string;
-  for (let id = ""; name !== "summary" && visited.length < 1000; ) {
+  for (let id = ""; name !== "summary" && visited.length < 1000;) {
     const articles = html.get(name)?.split("<article ").slice(1) ?? [];
     const article = articles.find((each) => id === "" || each.includes(`<h2 id="${id}"`)) ?? "";
     expect(article, `${name}#${id}`).not.toContain("· Optional");

@@ -31,7 +31,7 @@ export async function writeBook(root: string, options: WriteBookOptions): Promis
   let files: BookFiles;
   try {
     // Start over after an edit, since old pages may not match new scripts.
-    for (let { version } = site; ; ) {
+    for (let { version } = site; ;) {
       files = await collectFiles(root, site, options);
       const previous = version;
       version = site.refresh();

@@ -82,7 +82,7 @@ export function pickWithoutCues<Question extends CuedQuestion>(
       0,
     );
   let paper = lists.map(([first]) => first as Question);
-  for (let previous: Question[] = []; previous !== paper; ) {
+  for (let previous: Question[] = []; previous !== paper;) {
     previous = paper;
     for (const [i, list] of lists.entries())
       for (const question of list)

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, expect, test } from "vitest";
 import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 import { writeReports } from "../reports/write-reports.ts";

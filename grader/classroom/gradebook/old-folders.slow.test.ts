@@ -2,7 +2,7 @@
 
 import { cpSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { extract } from "tar";
+import { extractSync } from "tar";
 import { afterAll, describe, expect, test } from "vitest";
 import { listFiles } from "#engine/course/list-files.ts";
 import { removePath } from "#support/move-file.mjs";
@@ -31,7 +31,7 @@ const readFiles = () =>
 function open(release: string): void {
   removePath(path);
   mkdirSync(path);
-  extract({ file: join(import.meta.dirname, `old-folders/${release}.tar.gz`), cwd: path, sync: true });
+  extractSync({ file: join(import.meta.dirname, `old-folders/${release}.tar.gz`), cwd: path });
 }
 
 async function readMarks(): Promise<string[]> {

@@ -2,7 +2,7 @@
 
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
 import { listFiles } from "#engine/course/list-files.ts";
 import { gradeClass } from "../grading/batch.ts";

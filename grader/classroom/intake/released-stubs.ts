@@ -55,7 +55,7 @@ export const stubsByRelease: { readonly [release: string]: string } = {
   "2.3": `
     15d7c11f3c74 de82a6633303 7622208698b7 514d5d365bc8 30d08defbb3e 4e877a00c8ab 44f371ace624 2b5b19ec30ab
     ff94b3da0496 5fe8c3a7b61a bb6d5c2e9e25 3e22f9fb1109 013b1900fb6f 0fded4e0d521 501691bb436b 750a9ca12800
-    535247c633ce 86349b7cb197 90533a18a236 1187c76ad746 cfd8206d2298`,
+    535247c633ce 86349b7cb197 90533a18a236 1187c76ad746 cfd8206d2298 808f068fd676`,
 };
 
 /** The fingerprints of the stubs of all releases. */

@@ -24,7 +24,7 @@ export function convertToZip64(zip: Buffer): Buffer {
   const end = Buffer.from(zip.subarray(-22));
   const start = end.readUInt32LE(16);
   const records: Buffer[] = [];
-  for (let at = start; at < zip.length - end.length; ) {
+  for (let at = start; at < zip.length - end.length;) {
     const record = Buffer.from(zip.subarray(at, at + 46 + zip.readUInt16LE(at + 28)));
     // These are the file's size, its compressed size and its offset.
     const extra = encode("01001800", ...[24, 20, 42].map((field) => record.readUInt32LE(field)));

@@ -7,7 +7,7 @@ import { lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { Parser, type ReadEntry } from "tar";
+import { type EntryData, Parser } from "tar";
 import { fromBufferPromise, getFileNameLowLevel, openPromise } from "yauzl";
 import type { ZipSpan } from "./reader-protocol.ts";
 import { isSourcePath, isToolPath, maxSourceBytes, packAdvice, SubmissionError } from "./select-files.ts";
@@ -127,37 +127,38 @@ async function listTar(stream: AsyncIterable<Buffer>): Promise<StoredFile[]> {
   let declaredBytes = 0;
   let unpackedBytes = 0;
   let entries = 0;
-  let failure: Error | undefined;
-  const onReadEntry = (entry: ReadEntry) => {
-    const path = normalizePath(entry.path);
-    const size = entry.size;
+  let keptChunks: Buffer[] | undefined;
+  const addEntry = ({ path: rawPath, size, type, ignore }: EntryData) => {
+    const path = normalizePath(rawPath);
     const chunks: Buffer[] = [];
     const maxSize = isSourcePath(path) ? maxSourceBytes : archiveExtension.test(path) ? maxArchiveBytes : 0;
-    if (size <= maxSize && !isToolPath(path)) entry.on("data", (chunk) => chunks.push(Buffer.from(chunk)));
-    entry.resume();
+    keptChunks = size <= maxSize && !isToolPath(path) ? chunks : undefined;
     declaredBytes += size;
-    entries++;
-    const isRegular = entry.type === "File" || entry.type === "OldFile";
-    if (entry.type !== "Directory") files.push({ path, isRegular, size, read: () => Buffer.concat(chunks) });
+    checkEntryCount(++entries);
+    const isRegular = type === "File" || type === "OldFile";
+    if (!ignore && type !== "Directory")
+      files.push({ path, isRegular, size, read: () => Buffer.concat(chunks) });
   };
-  const parser = new Parser({ strict: true, onReadEntry }).on("error", (error: Error) => {
-    failure ??= error;
-  });
-  let hasEnded = false;
-  parser.on("eof", () => {
-    hasEnded = true;
-  });
+  const parser = new Parser({ strict: true });
+  /** Handles the input so far, and returns whether the archive has ended. */
+  const readEvents = () => {
+    for (let event = parser.next(); event; event = parser.next()) {
+      if (event.type === "end") return true;
+      if (event.type === "entry") addEntry(event.entry);
+      if (event.type === "body") keptChunks?.push(Buffer.from(event.data));
+    }
+    return false;
+  };
   for await (const chunk of stream) {
     unpackedBytes += chunk.length;
-    parser.write(chunk);
-    if (failure) throw failure;
-    checkEntryCount(entries);
+    parser.push(chunk);
+    const hasEnded = readEvents();
     if (Math.max(declaredBytes, unpackedBytes) > maxUnpackedBytes)
       throw new SubmissionError(`It unpacks to more than ${maxUnpackedBytes / 1e9} GB. ${packAdvice}`);
-    // The parser would buffer whatever follows the end of the archive.
+    // Whatever follows the end of the archive needn't be unpacked.
     if (hasEnded) return files;
   }
   parser.end();
-  if (failure) throw failure;
+  readEvents();
   return files;
 }

@@ -1,5 +1,5 @@
 import { parse } from "csv-parse/sync";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { groupIntoAssignments } from "../gradebook/assignments.ts";
 import type { Gradebook, GradebookColumn } from "../gradebook/gradebook.ts";

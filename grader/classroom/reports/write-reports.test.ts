@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { gunzipSync } from "node:zlib";
-import { Parser, type ReadEntry } from "tar";
+import { entries } from "tar";
 import { expect, test } from "vitest";
 import { type Entry, fromBuffer, type Options, type ZipFile } from "yauzl";
 import { commonAnomalies } from "#engine/course/rules.ts";
@@ -158,10 +158,9 @@ test("Canvas feedback keeps the downloaded name, and has the format that the nam
   expect([...(await readZip(ada)).keys()]).toEqual(["90-feedback.html", "90.1-test2-trace.html"]);
   expect(String(bob)).toMatch(/^90 Counter: feedback for BOBBY Surname\n\nMark: pending/);
   // Every member sees the team's feedback, so it must not have Dinah's override.
-  const entry = await new Promise<ReadEntry>((onReadEntry) =>
-    new Parser({ strict: true, onReadEntry }).end(gunzipSync(red ?? "")),
+  const [page] = await Array.fromAsync(entries(gunzipSync(red ?? ""), { strict: true }), (entry) =>
+    entry.text(),
   );
-  const page = String(await entry.concat());
   expect(page).toMatch(/Feedback for red team.*>Mark<\/th><td class="numeric">10 of 10/s);
   expect(page).not.toContain("contribute");
 });

@@ -1,6 +1,5 @@
 import { accessSync, constants } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { setFlagsFromString } from "node:v8";
 import { resolveOverlay } from "#engine/compiler/resolve-target.ts";
 import { type ChapterTarget, findTarget } from "#engine/compiler/targets.ts";
 import { findPart, getSuiteMode, listChapters, loadRubric } from "#engine/course/chapters.ts";
@@ -62,7 +61,6 @@ export async function command(args: string[]): Promise<number> {
       throw new UsageError("Specify a chapter: npm run grade 01 -- --watch.");
     return await (await import("../grade/watch.ts")).watchChapter(request, target);
   }
-  skipOptimization();
   const grader = await openGrader(request.root, request.isSandboxed === true);
   const release = onTerminationSignal(() => grader.killWorkers());
   try {
@@ -71,14 +69,6 @@ export async function command(args: string[]): Promise<number> {
     release();
     await grader.close();
   }
-}
-
-/**
- * The compilers in this process finish before V8's optimization of them pays off, and its threads would compete with the
- * tests for a second of CPU time. This was measured on Node 20, and other versions may lack the flags.
- */
-function skipOptimization(): void {
-  if (process.versions.v8.startsWith("11.")) setFlagsFromString("--no-opt --wasm-tiering-budget=2000000000");
 }
 
 /** Builds the request and validates it up front, so that a usage error never interrupts grading. */

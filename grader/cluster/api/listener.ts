@@ -29,7 +29,7 @@ export async function listen(
   );
   const server = createServer({ noDelay: true }, (socket) => {
     socket.on("error", () => {});
-    socket.once("data", (firstChunk) => {
+    socket.once("data", (firstChunk: Buffer) => {
       if (firstChunk[0] === 0)
         return new PostgresConnection(socket, createClient(), engine).onData(firstChunk);
       if (/^[A-Z]+ \S+ HTTP\//.test(firstChunk.toString("latin1")))

@@ -28,7 +28,7 @@ export class RedisSession {
   constructor(socket: Socket, client: KeyValueClient | undefined) {
     this.#socket = socket;
     this.#client = client;
-    socket.on("data", (bytes) => this.onData(bytes));
+    socket.on("data", (bytes: Buffer) => this.onData(bytes));
   }
 
   onData(bytes: Buffer): void {

@@ -65,7 +65,7 @@ export class PostgresConnection {
     this.#execute = execute;
     this.#engine = engine;
     connections.set(this.#secretKey, this);
-    socket.on("data", (bytes) => this.onData(bytes));
+    socket.on("data", (bytes: Buffer) => this.onData(bytes));
     socket.on("close", () => connections.delete(this.#secretKey));
   }
 

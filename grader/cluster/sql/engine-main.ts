@@ -18,7 +18,7 @@ if (isMainThread) {
   const thread = new Worker(process.argv[1]!, { resourceLimits: { stackSizeMb: 256 } });
   process.on("message", (request) => thread.postMessage(request));
   thread.on("message", (response) => process.send?.(response));
-  thread.on("error", (error) => {
+  thread.on("error", (error: Error) => {
     process.stderr.write(error.message);
     process.exit(1);
   });

@@ -14,7 +14,7 @@ export const engineGlobals: ReadonlySet<string> = new Set(intrinsics.split(/\s+/
 
 /** The globals that the module loader supplies, because the host's own can't be shared as they are. */
 export const replacedGlobals = [
-  ...["Date", "Intl", "Float32Array", "Float64Array"],
+  ...["Date", "Intl", "Float16Array", "Float32Array", "Float64Array"],
   ...["atob", "btoa", "structuredClone", "TextEncoder", "TextDecoder"],
 ];
 

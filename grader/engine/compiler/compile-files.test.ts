@@ -25,10 +25,9 @@ test.each(hardCases)("runs %s", (_, code, expected) => {
 test.each([
   ["const a = ;", "main.ts:2 does not parse: unexpected token."],
   ["const a = 1, a = 2;", "main.ts:2 does not parse: identifier `a` has already been declared."],
-  ["const a = /(/;", "main.ts:2 has a regular expression that isn't valid in Node 20 (unterminated group)"],
-  ["const a = /(?i:a)/;", "main.ts:2 has a regular expression that isn't valid in Node 20 (invalid group)"],
-  ["const a = /(?<n>a)|(?<n>b)/;", "isn't valid in Node 20 (duplicate capture group name)"],
-  ["@sealed class A {}", "main.ts:2 has a decorator, which Node 20 can't run"],
+  ["const a = /(/;", "main.ts:2 does not parse: invalid regular expression: /(/: Unterminated group."],
+  ["const a = 1 + 1 as number * 2;", "main.ts:2 does not parse: an unparenthesized `as`"],
+  ["@sealed class A {}", "main.ts:2 has a decorator, which Node can't run"],
   ["class A { accessor a = 1 }", "main.ts:2 has an `accessor` field"],
   ["{ await using a = null }", "main.ts:2 has a `using` declaration"],
   ["{ using a = null }", "main.ts:2 has a `using` declaration"],
@@ -36,18 +35,6 @@ test.each([
   ["const a = <number>Date.now();", "main.ts:2 uses Date"],
 ])("rejects %s", (code, message) => {
   expect(compile(`\n${code}`)?.error).toContain(message);
-});
-
-test.each([
-  String.raw`/(?<=a)(?<n>\p{Script=Greek})\k<n>/dsuy`,
-  String.raw`/[\p{L}--[a-z]]/v`,
-  String.raw`/[\w-.]{,2}}\_]\1[/]/`,
-])("accepts the regular expression %s, as Node 20 does", (literal) => {
-  expect(compile(`export const run = () => ${literal};`)).not.toHaveProperty("error");
-});
-
-test("a regular expression that exceeds the engine's limits is the file's fault", () => {
-  expect(compile(`const a = /${"()".repeat(40_000)}/;`)?.error).toContain("(too many captures)");
 });
 
 test("a missing brace is traced back to the block that it should close", () => {

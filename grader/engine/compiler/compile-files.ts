@@ -1,6 +1,6 @@
 import MagicString from "magic-string";
 import { getFileLayer } from "../course/layers.ts";
-import { type ESTree, getName, ParseError, parse, walk } from "./ast.ts";
+import { type ESTree, getLineNumber, getName, ParseError, parse, walk } from "./ast.ts";
 import { isInertModule, readExports } from "./dependencies.ts";
 import { findTodos, insertTodoLocations } from "./find-todos.ts";
 import { findUnclosedBrace } from "./find-unclosed-brace.ts";
@@ -179,12 +179,23 @@ function generateCheckedCode(
     new Function(`"use strict"; () => { ${generated.code} }`);
     return generated;
   } catch (cause) {
-    // These throw for the mistakes that an engine rejects, but that an ordinary parse doesn't look for.
-    parse(source, { showSemanticErrors: true });
+    checkEarlyErrors(source);
     // In TypeScript, an import might be a type, so only this finds a declaration that clashes with one.
     parse(javaScript, { lang: "js", showSemanticErrors: true });
     throw cause instanceof ParseError ? new SyntaxError(cause.message, { cause }) : cause;
   }
+}
+
+/** Throws a `ParseError` for the mistakes that an engine rejects, but that an ordinary parse doesn't look for. */
+function checkEarlyErrors(source: string): void {
+  walk(parse(source, { showSemanticErrors: true }), (node) => {
+    if (node.type !== "Literal" || !("regex" in node)) return;
+    try {
+      new RegExp(node.regex.pattern, node.regex.flags);
+    } catch (error) {
+      throw new ParseError((error as Error).message, getLineNumber(source, node.start));
+    }
+  });
 }
 
 /** Returns the locations of all files, concatenated. Heartbeats report an index into this list. */

@@ -1,4 +1,3 @@
-import { validateRegExpLiteral } from "@eslint-community/regexpp";
 import { getChapterImports, listChapterImports } from "../course/layers.ts";
 import {
   type AstNode,
@@ -122,30 +121,15 @@ function checkImport(
   }
 }
 
-/** Describes syntax that TypeScript accepts but Node 20 can't run in a module, and says what to write instead. */
+/** Describes syntax that TypeScript accepts but the grader can't run, and says what to write instead. */
 function describeUnsupportedSyntax(node: AstNode): string | undefined {
   const { type } = node;
-  if (type === "Decorator") return "has a decorator, which Node 20 can't run; call the function directly";
-  if (type === "AccessorProperty")
-    return "has an `accessor` field, which Node 20 can't run; use a plain field";
+  if (type === "Decorator") return "has a decorator, which Node can't run; call the function directly";
+  if (type === "AccessorProperty") return "has an `accessor` field, which Node can't run; use a plain field";
   if (type === "VariableDeclaration" && (node.kind === "using" || node.kind === "await using"))
-    return "has a `using` declaration, which Node 20 can't run; use try and finally";
-  if (type === "Literal" && "regex" in node) return describeUnsupportedPattern(node.regex);
+    return "has a `using` declaration, which the grader doesn't support; use try and finally";
   if (type === "TSExportAssignment") return "uses `export =`; write `export` before each declaration instead";
   return type === "TSExternalModuleReference" ? "uses require; write `import { … } from` instead" : undefined;
-}
-
-/** The engine can't be the only judge, since a browser accepts patterns that Node 20 rejects, such as `/(?i:a)/`. */
-function describeUnsupportedPattern({ pattern, flags }: ESTree.RegExpLiteral["regex"]): string | undefined {
-  try {
-    validateRegExpLiteral(`/${pattern}/${flags}`, { ecmaVersion: 2024 });
-    new RegExp(pattern, flags); // An engine has limits of its own, such as on the number of groups.
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    const reason = error.message.slice(error.message.lastIndexOf(": ") + 2).toLowerCase();
-    return `has a regular expression that isn't valid in Node 20 (${reason}); rewrite it`;
-  }
 }
 
 function checkAsync(node: AstNode, report: ReportViolation): void {

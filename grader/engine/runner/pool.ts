@@ -64,20 +64,12 @@ export interface Pool {
   close(): Promise<void>;
 }
 
-/**
- * Makes V8 wait longer before it optimizes a function, and inline less when it does. Parts are too short for most
- * optimization to pay off, and this cuts the CPU time of a 200-seed fuzz run by a third. Newer versions of V8 have a
- * mid-tier compiler and no interrupt budget.
- */
-export const jitFlags = process.versions.v8.startsWith("11.")
-  ? ["--interrupt-budget=300000", "--max-inlined-bytecode-size-cumulative=150"]
-  : [];
-
 /** Most of a run's objects die with it, so a young generation that outlasts several runs is cheap to collect. */
-const heapFlags = ["--max-old-space-size=512", "--min-semi-space-size=32", "--max-semi-space-size=32"];
-
-/** The command-line flags of every worker process. */
-export const workerNodeFlags = [...heapFlags, ...jitFlags];
+export const workerNodeFlags = [
+  "--max-old-space-size=512",
+  "--min-semi-space-size=32",
+  "--max-semi-space-size=32",
+];
 
 /** Deletes a run's folder, on a best-effort basis. */
 export function removeFolder(folder: string): void {

@@ -177,7 +177,7 @@ class WorkerProcess {
   constructor(program: readonly string[]) {
     this.#process = new Subprocess(process.execPath, [...workerNodeFlags, ...program], {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
-      // Workers open no connections, and loading a corporate proxy's certificates triples Node 20's startup time.
+      // Workers open no connections, and loading a corporate proxy's certificates can slow Node's startup.
       env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
     });
     this.#process.onMessage((message: WorkerMessage) => {

@@ -95,7 +95,7 @@ class SkipPlanner {
 
   plan(opening: string): SkipPlan {
     const taken = this.#taken;
-    for (let size = 0; size < taken.size; ) {
+    for (let size = 0; size < taken.size;) {
       size = taken.size;
       for (const link of this.#ourLinks) {
         if (taken.has(link.user) && this.#needsOurProvider(link)) taken.add(link.provider);

@@ -105,7 +105,7 @@ export class PartialSolution {
     );
     const files = new Map<string, string>();
     // A helper may mention further ones, here or in another file, so repeat until nothing is added.
-    for (let isGrowing = true; isGrowing; ) {
+    for (let isGrowing = true; isGrowing;) {
       isGrowing = false;
       for (const [name, draft] of drafts) {
         const text = written.get(name) ?? renderFile(draft);

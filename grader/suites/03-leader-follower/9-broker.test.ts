@@ -78,7 +78,7 @@ function crashDuringTakeover(seed: number): void {
 /** Runs one case, and repeats it with one more crash for as long as another broker sends before it syncs. */
 function crashBeforeSyncs(seed: number): void {
   const faults: InjectedFault[] = [];
-  for (let injectedCount = -1; injectedCount < faults.length; ) {
+  for (let injectedCount = -1; injectedCount < faults.length;) {
     injectedCount = faults.length;
     const watched = addObserver(scenarios.logUnsynced, () => watchUnsyncedSends(faults));
     runScenario(watched, work, { seed, injectedFaults: [...faults] });

@@ -9,9 +9,9 @@ export function minimize<T>(
   holds: (kept: readonly T[]) => boolean | undefined,
 ): readonly T[] {
   let kept = items;
-  for (let size = items.length, didShrink = true; size > 0; ) {
+  for (let size = items.length, didShrink = true; size > 0;) {
     didShrink = false;
-    for (let i = 0; i < kept.length; ) {
+    for (let i = 0; i < kept.length;) {
       const without = [...kept.slice(0, i), ...kept.slice(i + size)];
       const result = holds(without);
       if (result === undefined) return kept;

@@ -155,7 +155,7 @@ function findFalseEmpty(
 function listCover(items: readonly QueueItem[], { invokedAt, returnedAt }: QueueOperation): QueueItem[] {
   const cover: QueueItem[] = [];
   let next = 0;
-  for (let time = invokedAt; time <= (returnedAt as number); ) {
+  for (let time = invokedAt; time <= (returnedAt as number);) {
     let last = items[next] as QueueItem;
     for (let item = items[next]; item && item.enqueuedBy < time; item = items[++next])
       if (item.staysUntil > last.staysUntil) last = item;

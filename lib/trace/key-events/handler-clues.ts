@@ -1,7 +1,7 @@
 /* Ranks a run's handlers by how much they look like the one in which a bug did its damage. */
 import { isContainer } from "../truncate.ts";
 import { findEndedTimers, findLastOfEach, findUndoneChanges, type HandlerIndex } from "./handler-index.ts";
-import { groupBy, type HandlerFacts, nameType } from "./handlers.ts";
+import { type HandlerFacts, nameType } from "./handlers.ts";
 
 /** The strength of a clue at a handler. A condition that holds counts as 1. */
 type Clue = (handler: HandlerFacts) => boolean | number;
@@ -46,7 +46,7 @@ export function rankHandlers(index: HandlerIndex, count: number): HandlerFacts[]
   const scored = dropHeartbeats(index).map((handler) => ({ handler, score: measure(handler) }));
   const compare = (a: (typeof scored)[number], b: (typeof scored)[number]) =>
     b.score - a.score || b.handler.line.number - a.handler.line.number;
-  return [...groupBy(scored.sort(compare), ({ handler }) => handler.shape).values()]
+  return [...Map.groupBy(scored.sort(compare), ({ handler }) => handler.shape).values()]
     .flatMap((alike) =>
       alike
         .slice(0, maxOfOneShape)
@@ -62,7 +62,7 @@ function dropHeartbeats({ handlers, isStall }: HandlerIndex): HandlerFacts[] {
   const idle = handlers.filter(({ memory, disk, timers, sends }) =>
     [memory, disk, timers, sends].every(({ length }) => length === 0),
   );
-  const series = [...groupBy(idle, ({ line }) => line.who + line.what).values()];
+  const series = [...Map.groupBy(idle, ({ line }) => line.who + line.what).values()];
   const heartbeats = new Set(
     series.flatMap((alike) => (alike.length > 2 ? alike.slice(Number(isStall)) : [])),
   );
@@ -86,7 +86,7 @@ function createClues(index: HandlerIndex): { readonly [name in keyof typeof weig
     ),
   );
   const related = handlers.filter((handler) => mentionCounts.get(handler) || changesSubject(handler));
-  const behaviors = [...groupBy(handlers, describeBehavior).values()];
+  const behaviors = [...Map.groupBy(handlers, describeBehavior).values()];
   const counts = new Map(behaviors.flatMap((alike) => alike.map((handler) => [handler, alike.length])));
   const restarted = new Set(handlers.flatMap(({ line, node }) => (line.row.kind === "restart" ? node : [])));
   const servers = new Set(handlers.map(({ node }) => node));

@@ -40,11 +40,11 @@ export function listHandlers(
   lines: readonly EventLine[],
   memory: MemoryChanges,
 ): HandlerFacts[] {
-  const sends = groupBy(
+  const sends = Map.groupBy(
     [...trace.rows()].filter(({ kind }) => kind === "send"),
     ({ cause }) => cause,
   );
-  const annotations = groupBy(trace.annotations, ({ cause }) => cause);
+  const annotations = Map.groupBy(trace.annotations, ({ cause }) => cause);
   const diskChanges = listDiskChanges(trace);
   const byRow = new Map<number, HandlerFacts>();
   for (const line of lines) {
@@ -99,13 +99,6 @@ function toTimerChange(timer: unknown, isSet: boolean): PlaceChange {
     before: undefined,
     after: isSet,
   };
-}
-
-/** Groups items by a key, in order, as `Map.groupBy` does from Node 21 on. */
-export function groupBy<Item, Key>(items: readonly Item[], getKey: (item: Item) => Key): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>();
-  for (const item of items) if (!groups.get(getKey(item))?.push(item)) groups.set(getKey(item), [item]);
-  return groups;
 }
 
 /** Reports whether two changes are to the same value, or one is to a part of the other's. */

@@ -102,8 +102,6 @@ test.each([
   ["lib/sim/a.ts", "uses any", "let a: any;"],
   ["grader/engine/runner/a.ts", "uses any", "let a: Map<string, any>[];"],
   ["grader/book/a.tsx", "uses any", "const a = <p>{b as any}</p>;"],
-  ["grader/engine/runner/a.ts", "uses rmSync", 'import { rmSync as remove } from "node:fs";'],
-  ["grader/engine/runner/a.mjs", "uses rmSync", "fs.rmSync(path);"],
   ["lib/sim/a.ts", "enum", "enum A { b }"],
   ["solutions/05-a/b.ts", "Math.log", "const a = Math.log(2);"],
   ["solutions/05-a/b.ts", "Math.random", "const a = Math.random();"],

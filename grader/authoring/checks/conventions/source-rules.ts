@@ -54,7 +54,6 @@ export function lintSource({ path, text, tree, imports }: ParsedSource): string[
         ? undefined
         : (checkFunctionLength(text, node) ??
           checkStringCommands(node, parent) ??
-          checkRemoval(node) ??
           checkChapterName(path, node, parent)));
     if (message) violations.push(`${path}:${getLineNumber(text, node.start)} ${message}`);
   });
@@ -177,14 +176,6 @@ function checkSingleRead(text: string, node: AstNode): string | undefined {
   });
   return isAwaited
     ? "reads a value only once in a browser test; use expect.poll, or put the value in a variable if waiting would be wrong"
-    : undefined;
-}
-
-/** Reports `rmSync`, whether it is imported by name or read from `fs`. See `removePath` for the reason. */
-function checkRemoval(node: AstNode): string | undefined {
-  const name = node.type === "ImportSpecifier" ? getImportedName(node) : getName(getProperty(node));
-  return name === "rmSync"
-    ? "uses rmSync, which fails on Windows if a path isn't ASCII; use removePath from #support/move-file.mjs"
     : undefined;
 }
 

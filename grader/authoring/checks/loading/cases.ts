@@ -282,20 +282,26 @@ const globalCases: readonly LoadingCase[] = [
     name: "a module constant that is changed through an alias",
     code: `const initial = { n: 6 };\n${run("{ const state = initial; return ++state.n; }")}`,
   },
-  { name: "a newer class", code: run("new Float16Array(7).length"), error: "Float16Array is not defined" },
   {
-    name: "a newer regular expression",
-    code: run('/(?i:a)/.test("A") ? 7 : 0'),
-    error: "isn't valid in Node 20",
+    name: "a class that reads the clock",
+    code: run("Temporal.Now.instant()"),
+    error: "Temporal is not defined",
   },
   {
-    name: "newer methods that we don't supply",
-    code: run(
-      "[RegExp.escape, Error.isError, Math.f16round, DataView.prototype.setFloat16, [].values().join].some(Boolean) ? 0 : 7",
-    ),
+    name: "methods that are newer than Node 26",
+    code: run("[Math.sumPrecise, Iterator.zip, [].values().join].some(Boolean) ? 0 : 7"),
   },
   {
-    name: "methods that are newer than Node 20",
+    name: "recent additions to JavaScript",
+    code: `export function run() {
+      const pattern = new RegExp(RegExp.escape("a.b"));
+      const bytes = Uint8Array.fromHex("07ff").toBase64();
+      const text = [pattern.test("axb"), /(?i:a)/.test("A"), bytes, new Float16Array([1.5])[0], ...Iterator.concat([1], [2])].join();
+      return text === "false,true,B/8=,1.5,1,2" ? 7 : text;
+    }`,
+  },
+  {
+    name: "the methods of sets and iterators",
     code: `export function run() {
       const odd = [5, 3, 1];
       const [a, b] = [new Set(odd), new Set([1, 3])];

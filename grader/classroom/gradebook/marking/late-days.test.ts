@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, inject, test } from "vitest";
 import { sampleGradebook, sampleInputs, samplePart } from "#classroom/reports/sample-gradebook.ts";
 import { sum } from "#engine/runner/score.ts";

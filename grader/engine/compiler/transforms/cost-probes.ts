@@ -19,7 +19,7 @@ export function findCostProbes(
 ): { code: string; costProbes: CostProbe[] } {
   // MagicString can't tell the offset of an insertion, so mark each one and cut it out again.
   let mark = "\0probe";
-  for (const text = code.toString(); text.includes(mark); ) mark += mark.length;
+  for (const text = code.toString(); text.includes(mark);) mark += mark.length;
   const wrap = (node: OptionalNode, opening: string) => {
     if (!node) return;
     code.appendRight(node.start, `${mark} ${opening}(${mark}`);

@@ -33,7 +33,7 @@ export const hardCases: readonly (readonly [name: string, code: string, expected
     '{"a":1}',
   ],
   ["angle cast after return, newline", "function f() { return <number>\n 3 }\nout = f()", 3],
-  ["as in mixed precedence", "out = 1 + 1 as number * 2", 4],
+  ["as in mixed precedence", "out = 2 * 1 as number + 2", 4],
   ["implements with comment", "interface I {}\nclass A implements I /* x */ { }\nout = typeof A", "function"],
   ["extends generic", "class B<T> {}\nclass A extends B<number> { }\nout = typeof A", "function"],
   ["optional pattern param", "const f = ([a]: number[] = [1], b?: number) => a;\nout = f()", 1],

@@ -1,6 +1,6 @@
 /*
  * Loads "typescript-js" into Node's cache of modules. Compiling its 9 MB of JavaScript is a good part of the
- * search for traps, so V8's bytecode is kept between commands. From Node 22 on, `module.enableCompileCache` could do this.
+ * search for traps, so V8's bytecode is kept between commands.
  */
 import { createHash } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
@@ -18,7 +18,7 @@ const checksumLength = 32;
 
 /**
  * V8 checks only the length of the source, and may crash on damaged bytecode. Its version tag also misses differences
- * between builds of Node: 20.19.6 accepts the bytecode of 20.20.2, and then crashes.
+ * between builds of Node: one can accept another's bytecode, and then crash.
  */
 function computeChecksum(bytecode: Buffer): Buffer {
   return createHash("sha256")

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Choice } from "#engine/testkit/choices.ts";
 
 /** Wraps an arbitrary so that fast-check accepts its values in an example, but never changes them. */

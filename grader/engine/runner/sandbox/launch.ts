@@ -5,7 +5,6 @@ import { projectRoot, statePath } from "#engine/course/paths.ts";
 import { replaceFile } from "#support/move-file.mjs";
 import type { ProcessEnd } from "#support/process-end.ts";
 import { readOutputSync, runProcessSync } from "#support/subprocess.ts";
-import { jitFlags } from "../pool.ts";
 import type { SandboxCommand } from "../worker/sandbox-client/sandbox-pool.ts";
 import { buildSeccompFilter } from "./seccomp.ts";
 
@@ -87,18 +86,12 @@ export async function createSandboxCommand(name: "sandbox" | "escapes" = "sandbo
     ...["--remount-ro", "/", "--chdir", "/", "--seccomp", "3", "--"],
     // As a second line of defense, Node's permission model blocks files, child processes and threads. `eval` is disabled
     // too, because generated code would evade the compiler's restrictions and step counting.
-    ...["/node", permissionFlag, "--allow-fs-read=/main.cjs", "--disallow-code-generation-from-strings"],
-    ...["--max-old-space-size=512", ...jitFlags, "--no-warnings", "/main.cjs"],
+    ...["/node", "--permission", "--allow-fs-read=/main.cjs", "--disallow-code-generation-from-strings"],
+    ...["--max-old-space-size=512", "--no-warnings", "/main.cjs"],
   ];
   const script = `${closeInheritedFds}; ${ulimits}; exec bwrap "$@"`;
   return { command: "/bin/bash", args: ["--norc", "-c", script, "bwrap", ...options], seccompFilter: filter };
 }
-
-const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-const permissionFlag =
-  major > 23 || (major === 23 && minor >= 5) || (major === 22 && minor >= 13)
-    ? "--permission"
-    : "--experimental-permission";
 
 /**
  * Returns a program's shared libraries and dynamic loader, each with its mount point in the sandbox. Some builds of

@@ -13,8 +13,8 @@ const arrayFrom = Array.from;
 const typedArrayPrototype = getPrototypeOf(Uint8Array.prototype) as object;
 const getByteLength = getOwnPropertyDescriptor(ArrayBuffer.prototype, "byteLength")?.get as Method;
 
-/** Node 20 lacks 16-bit floats, so a submission has them nowhere. */
-const floatTypes = ["Float32", "Float64"];
+/** An older browser lacks 16-bit floats. */
+const floatTypes = ["Float16", "Float32", "Float64"].filter((type) => `${type}Array` in globalThis);
 
 function canonicalize(value: unknown): number {
   const number = +(value as number);

@@ -20,7 +20,7 @@ export function listHiddenIntrinsics(): unknown[] {
     ...[iterator.drop?.(0), Iterator?.from({ next() {} })],
     ...[function* () {}, async () => {}, async function* () {}],
   ];
-  // Since Node 22, all errors share the accessors of their `stack` property.
+  // In V8, all errors share the accessors of their `stack` property.
   const { get, set } = Object.getOwnPropertyDescriptor(new Error(), "stack") ?? {};
   return [...samples.map((sample) => sample && Object.getPrototypeOf(sample)), get, set];
 }

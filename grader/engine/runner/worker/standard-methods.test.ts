@@ -3,7 +3,6 @@ import { readOutputSync } from "#support/subprocess.ts";
 
 // The methods are deleted for good, so this needs a process of its own.
 const script = `
-  import ${JSON.stringify(new URL("./polyfills.ts", import.meta.url))};
   import { deleteNewerMethods } from ${JSON.stringify(new URL("./standard-methods.ts", import.meta.url))};
   const owners = [Math, Object, Map.prototype, Iterator.prototype, Object.getPrototypeOf(Int8Array).prototype];
   for (const owner of owners) Object.defineProperty(owner, "novel", { value() {}, configurable: true });
@@ -12,7 +11,7 @@ const script = `
   console.log(JSON.stringify({ novel: owners.map((owner) => "novel" in owner), kept: kept.map((one) => typeof one) }));
 `;
 
-test("a method that a later engine adds is deleted, and the standard and supplied ones stay", () => {
+test("a method that a later engine adds is deleted, and Node 26's stay", () => {
   const output = readOutputSync(process.execPath, ["--import=tsx", "--input-type=module", "-e", script]);
   expect(JSON.parse(output)).toEqual({
     novel: Array(5).fill(false),

@@ -1,6 +1,6 @@
 /*
  * Engines keep gaining methods, and code that used one would pass in the book, and fail on the class's Node. So every host
- * deletes the methods that aren't listed here, which are those of Node 20 and polyfills.ts.
+ * deletes the methods that aren't listed here, which are those of Node 26.
  */
 
 import { engineGlobals } from "#engine/compiler/built-ins.ts";
@@ -11,24 +11,26 @@ const standardMethods: { readonly [owner: string]: string } = {
   "TypedArray.prototype": `at copyWithin entries every fill filter find findIndex findLast findLastIndex forEach
     includes indexOf join keys lastIndexOf map reduce reduceRight reverse set slice some sort subarray
     toLocaleString toReversed toSorted toString values with`,
+  Uint8Array: "fromBase64 fromHex",
+  "Uint8Array.prototype": "setFromBase64 setFromHex toBase64 toHex",
   Array: "from isArray of",
   "Array.prototype": `at concat copyWithin entries every fill filter find findIndex findLast findLastIndex flat
     flatMap forEach includes indexOf join keys lastIndexOf map pop push reduce reduceRight reverse shift slice some
     sort splice toLocaleString toReversed toSorted toSpliced toString unshift values with`,
   ArrayBuffer: "isView",
-  "ArrayBuffer.prototype": "resize slice",
+  "ArrayBuffer.prototype": "resize slice transfer transferToFixedLength",
   BigInt: "asIntN asUintN",
   "BigInt.prototype": "toLocaleString toString valueOf",
   "Boolean.prototype": "toString valueOf",
-  "DataView.prototype": `getBigInt64 getBigUint64 getFloat32 getFloat64 getInt16 getInt32 getInt8 getUint16
-    getUint32 getUint8 setBigInt64 setBigUint64 setFloat32 setFloat64 setInt16 setInt32 setInt8 setUint16 setUint32
-    setUint8`,
+  "DataView.prototype": `getBigInt64 getBigUint64 getFloat16 getFloat32 getFloat64 getInt16 getInt32 getInt8
+    getUint16 getUint32 getUint8 setBigInt64 setBigUint64 setFloat16 setFloat32 setFloat64 setInt16 setInt32 setInt8
+    setUint16 setUint32 setUint8`,
   "Function.prototype": "apply bind call toString",
-  JSON: "parse stringify",
+  JSON: "isRawJSON parse rawJSON stringify",
   Map: "groupBy",
   "Map.prototype": "clear delete entries forEach get getOrInsert getOrInsertComputed has keys set values",
-  Math: `abs acos acosh asin asinh atan atan2 atanh cbrt ceil clz32 cos cosh exp expm1 floor fround hypot imul log
-    log10 log1p log2 max min pow random round sign sin sinh sqrt tan tanh trunc`,
+  Math: `abs acos acosh asin asinh atan atan2 atanh cbrt ceil clz32 cos cosh exp expm1 f16round floor fround hypot
+    imul log log10 log1p log2 max min pow random round sign sin sinh sqrt tan tanh trunc`,
   Number: "isFinite isInteger isNaN isSafeInteger parseFloat parseInt",
   "Number.prototype": "toExponential toFixed toLocaleString toPrecision toString valueOf",
   Object: `assign create defineProperties defineProperty entries freeze fromEntries getOwnPropertyDescriptor
@@ -39,6 +41,7 @@ const standardMethods: { readonly [owner: string]: string } = {
   Proxy: "revocable",
   Reflect: `apply construct defineProperty deleteProperty get getOwnPropertyDescriptor getPrototypeOf has
     isExtensible ownKeys preventExtensions set setPrototypeOf`,
+  RegExp: "escape",
   "RegExp.prototype": "compile exec test toString",
   "Set.prototype": `add clear delete difference entries forEach has intersection isDisjointFrom isSubsetOf
     isSupersetOf keys symmetricDifference union values`,
@@ -50,11 +53,11 @@ const standardMethods: { readonly [owner: string]: string } = {
     trimRight trimStart valueOf`,
   Symbol: "for keyFor",
   "Symbol.prototype": "toString valueOf",
-  "WeakMap.prototype": "delete get has set",
+  "WeakMap.prototype": "delete get getOrInsert getOrInsertComputed has set",
   "WeakSet.prototype": "add delete has",
-  Iterator: "from",
+  Iterator: "concat from",
   "Iterator.prototype": "drop every filter find flatMap forEach map reduce some take toArray",
-  Error: "captureStackTrace prepareStackTrace",
+  Error: "captureStackTrace isError prepareStackTrace",
   "Error.prototype": "toString",
 };
 

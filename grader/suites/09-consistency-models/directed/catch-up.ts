@@ -32,7 +32,7 @@ export class GossipRounds {
   /** Runs rounds until each of the `connected` replicas reports every post delivered. The others are isolated. */
   converge(connected: readonly NodeId[], situation: string): void {
     const getReported = (id: NodeId) => this.#reported.get(id) ?? {};
-    for (let idleRounds = 0; ; ) {
+    for (let idleRounds = 0; ;) {
       const lagging = connected.find((id) => findUncovered(getReported(id), this.#written));
       if (!lagging) return;
       assertThat(

@@ -122,7 +122,7 @@ export class RaftEvents {
     const untilMs = node.nowMs + this.#state.config.electionMaxMs + 2 * lagMs;
     const { candidate } = this.#contract;
     const getAskedMs = () => (candidate.preVote ?? candidate.election)?.lastAskedMs;
-    for (const before = getAskedMs(); getAskedMs() === before && node.nowMs < untilMs; )
+    for (const before = getAskedMs(); getAskedMs() === before && node.nowMs < untilMs;)
       node.advance(Math.max(0, Math.min(untilMs, node.harness.nextTimerMs) - node.nowMs));
     this.#contract.update();
   }

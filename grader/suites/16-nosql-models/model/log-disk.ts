@@ -65,7 +65,7 @@ export class SimulatedDisk {
   /** Writes to the page cache, and returns the numbers of the sectors that this touches. */
   write(offset: number, bytes: Bytes): number[] {
     const touched: number[] = [];
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const sector = Math.floor((offset + done) / sectorSize);
       const start = (offset + done) % sectorSize;
       const chunk = bytes.slice(done, done + sectorSize - start);

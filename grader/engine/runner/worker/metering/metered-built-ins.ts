@@ -82,12 +82,15 @@ function listCostRules(): readonly (readonly [owner: object | undefined, costRul
   return [
     [Array.prototype, mapCostRules(listArrayCostRules(Array.prototype), allowArrayLike)],
     [TypedArray.prototype, listArrayCostRules(TypedArray.prototype)],
+    [Uint8Array.prototype, [[/(Base64|Hex)$/, byEverything]]],
+    [Uint8Array, [[/^from/, byResult]]],
     [String.prototype, mapCostRules(stringCostRules, convertToString)],
     [Map.prototype, collectionCostRules],
     [Set.prototype, collectionCostRules],
     [Reflect.get(globalThis, "Iterator")?.prototype, iteratorCostRules],
     // The other methods of a regular expression, and those of a string that take one, all call `exec`.
     [RegExp.prototype, [[/^(exec|test)$/, byText]]],
+    [RegExp, [[/^escape$/, byResult]]],
     [ArrayBuffer.prototype, [[/^(slice|transfer\w*)$/, byResult]]],
     [Function.prototype, [[/^apply$/, chargeArgumentList(1)]]],
     [Reflect, [[/^apply$/, chargeArgumentList(2)]]],

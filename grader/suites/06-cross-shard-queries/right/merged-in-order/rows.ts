@@ -15,7 +15,7 @@ export function mergeRows(query: Query, parts: readonly (readonly Row[])[]): Row
   const compare = compareRowsBy(orderBy);
   const cursors = parts.map(() => 0);
   const merged: Row[] = [];
-  for (let skipped = 0; merged.length < limit; ) {
+  for (let skipped = 0; merged.length < limit;) {
     let next: number | undefined;
     for (const [i, part] of parts.entries()) {
       const row = part[cursors[i] as number];

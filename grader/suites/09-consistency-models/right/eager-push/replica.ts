@@ -34,7 +34,7 @@ export class Replica implements Node<ReplicaMessage, "Gossip"> {
     } else if (message.type === "Gossip") {
       this.#deliveredBy.set(from, message.delivered);
       let remaining = message.posts;
-      for (let before = -1; before !== remaining.length; ) {
+      for (let before = -1; before !== remaining.length;) {
         before = remaining.length;
         remaining = remaining.filter((post) => !this.#tryDeliver(ctx, post));
       }

@@ -57,7 +57,7 @@ export class WriteAheadLog implements DurableLog {
   }
 
   #writeData(bytes: Bytes): void {
-    for (let copied = 0; copied < bytes.length; ) {
+    for (let copied = 0; copied < bytes.length;) {
       const position = this.#length + copied;
       const start = position % sectorCapacity;
       const chunk = bytes.slice(copied, copied + sectorCapacity - start);

@@ -167,7 +167,7 @@ export class ConsoleCluster {
     const sim = this.#sim;
     const deadlineMs = sim.now + timeoutMs;
     const isElecting = () => replicaGroups.some((group) => !this.narrator.leaders[group]);
-    for (let endMs = sim.now + quietMs; sim.now < Math.min(endMs, deadlineMs); )
+    for (let endMs = sim.now + quietMs; sim.now < Math.min(endMs, deadlineMs);)
       if (this.#step() || (this.inspectors.size > 1 && isElecting())) endMs = sim.now + quietMs;
   }
 
@@ -220,7 +220,7 @@ export class ConsoleCluster {
     for (const spare of laterSpares) sim.blockLink(controllerId, spare);
     sim.crash(controllerId);
     sim.restart(controllerId);
-    for (const endMs = sim.now + repairTimeoutMs; remaining.size > 0 && sim.now < endMs; ) this.#step();
+    for (const endMs = sim.now + repairTimeoutMs; remaining.size > 0 && sim.now < endMs;) this.#step();
     sim.crash(controllerId);
     for (const spare of laterSpares) sim.unblockLink(controllerId, spare);
     this.#repair = undefined;
