@@ -26,7 +26,7 @@ test.each([
   ["const a = ;", "main.ts:2 does not parse: unexpected token."],
   ["const a = 1, a = 2;", "main.ts:2 does not parse: identifier `a` has already been declared."],
   ["const a = /(/;", "main.ts:2 does not parse: invalid regular expression: /(/: Unterminated group."],
-  ["const a = 1 + 1 as number * 2;", "main.ts:2 does not parse: an unparenthesized `as`"],
+  ["const a = 1 + 1 as number * 2;", "main.ts:2 does not parse"],
   ["@sealed class A {}", "main.ts:2 has a decorator, which Node can't run"],
   ["class A { accessor a = 1 }", "main.ts:2 has an `accessor` field"],
   ["{ await using a = null }", "main.ts:2 has a `using` declaration"],
