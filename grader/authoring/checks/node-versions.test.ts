@@ -10,16 +10,24 @@ const { engines, scripts } = JSON.parse(read("package.json"));
 const checkFile = "grader/engine/build/check-node.mjs";
 const entryPoints = ["grader/cli.mjs", "grader/engine/build/install-all.mjs", checkFile];
 
+const groups = readdirSync(join(projectRoot, folders.optional)).map((name) => `${folders.optional}/${name}`);
+const locks = [".", ...groups].map((folder) => {
+  const packages: { [path: string]: { engines?: { node?: string }; optionalDependencies?: object } } =
+    JSON.parse(read(`${folder}/package-lock.json`)).packages;
+  return { folder, packages };
+});
+
+// npm silently leaves out a binary that it can't find, and then the lock file doesn't install.
+test.each(locks)("the lock file in $folder has the binaries for every platform", ({ packages }) => {
+  const names = Object.values(packages).flatMap((entry) => Object.keys(entry.optionalDependencies ?? {}));
+  const paths = Object.keys(packages);
+  expect(names.filter((name) => !paths.some((path) => path.endsWith(`node_modules/${name}`)))).toEqual([]);
+});
+
 test("every locked package supports the oldest Node that package.json allows", () => {
-  const groups = readdirSync(join(projectRoot, folders.optional)).map(
-    (name) => `${folders.optional}/${name}`,
+  const ranges = locks.flatMap(({ packages }) =>
+    Object.values(packages).flatMap((entry) => entry.engines?.node ?? []),
   );
-  const ranges = [".", ...groups].flatMap((folder) => {
-    const { packages } = JSON.parse(read(`${folder}/package-lock.json`));
-    return Object.values<{ engines?: { node?: string } }>(packages).flatMap(
-      (entry) => entry.engines?.node ?? [],
-    );
-  });
   // check-node.mjs compares only the major version.
   expect(engines.node).toMatch(/^>=\d+\.0\.0$/);
   const oldest = Number(/\d+/.exec(engines.node)?.[0]);
