@@ -101,6 +101,7 @@ const shapes: Shape[] = [
   ),
   ["upper", { "UPPER.ZIP": zip }],
   ["targz", { "targz.tar.gz": gzipSync(createTar(work)) }],
+  ["twice", { "twice.gz": gzipSync(gzipSync(createTar(work))) }],
   ["book", { "book.zip": Buffer.from(packWork({ files: new Map(Object.entries(work)) })) }],
   archived("nested", nest("Downloads/workbook-main (1)/workbook-main", work)),
   archived("renamed-folder", { "ch1/server.ts": server, "ch5/hash.ts": hash }),

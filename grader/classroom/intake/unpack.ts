@@ -6,7 +6,7 @@ import { isUtf8 } from "node:buffer";
 import { lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { createGunzip } from "node:zlib";
+import { constants, createGunzip, gunzipSync } from "node:zlib";
 import { type EntryData, Parser } from "tar";
 import { fromBufferPromise, getFileNameLowLevel, openPromise } from "yauzl";
 import type { ZipSpan } from "./reader-protocol.ts";
@@ -76,9 +76,14 @@ export async function listArchive(bytes: Buffer): Promise<StoredFile[]> {
       `It is in ${format} format, but only zip, tar and tar.gz are read. ${packAdvice}`,
     );
   if (magic.startsWith("504b")) return await listZip(bytes);
-  const stream = Readable.from([bytes]);
-  return await listTar(magic.startsWith("1f8b") ? stream.pipe(createGunzip({ chunkSize: 1 << 20 })) : stream);
+  if (!isGzip(bytes)) return await listTar(Readable.from([bytes]));
+  // An archive that was compressed once more, as in work.tgz.gz, starts with another gzip header.
+  const start = gunzipSync(bytes.subarray(0, 4096), { finishFlush: constants.Z_SYNC_FLUSH });
+  const inner = isGzip(start) ? gunzipSync(bytes, { maxOutputLength: maxArchiveBytes }) : bytes;
+  return await listTar(Readable.from([inner]).pipe(createGunzip({ chunkSize: 1 << 20 })));
 }
+
+const isGzip = (bytes: Buffer) => bytes.toString("hex", 0, 2) === "1f8b";
 
 /** Lists the files in a student's zip archive, or in one submission's part of the export at a path. */
 export async function listZip(source: Buffer | string, span?: ZipSpan): Promise<StoredFile[]> {
