@@ -27,6 +27,7 @@ test.each([
   "const table: number[] = [];\nfor (let i = 0; i < 256; i++) table[i] = i * 7;\nexport const f = (n: number) => table[n];\n",
   "const table = new Uint32Array(256);\nfor (let i = 0; i < 256; i++) table[i] = i;\nexport const f = (n: number) => table[n];\n",
   "export const isName = /a+/;\nexport const twice = (n: number) => 2 * n;\nconsole.log(twice(2));\n",
+  "const table = new Map(); for (const n of [1, 2]) table.getOrInsert(n % 2, []).push(n);",
   'export const f = (a: object, random: "min") => [Reflect.set(a, "b", 1), Math[random](1), new Intl.Collator()];',
   "export const f = (a: number[]) => [Array.prototype.push.call(a, 1), Array.from(a).sort(), Object.keys(a).pop()];",
   "class A<T> {}\nexport class B extends A<(...process: string[]) => void> {}",
@@ -66,6 +67,10 @@ test.each([
   ["const seen = new Set<string>();", "1 keeps a Set in the module constant seen"],
   ["export const all: string[] = [];", "1 keeps an empty array in the module constant all"],
   ["const cache = {} as Record<string, number>;", "1 keeps an empty object"],
+  [
+    "const ids = new Map(); ids.set(0, 0); export const f = (n: number) => ids.getOrInsert(n, 1);",
+    "1 mutates ids",
+  ],
   ["const seen = new Set(); seen.add(1); export const f = (n: number) => seen.add(n);", "1 mutates seen"],
   ["class A {}\nexport const one = new A();", "2 keeps an A in the module constant one"],
   ["const table = { a: 1 };\nexport function f() { table.a++; }", "2 mutates table"],

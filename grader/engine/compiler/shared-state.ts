@@ -135,7 +135,8 @@ function describeMutableValue(init: OptionalNode): string | undefined {
 }
 
 const mutatingMethods = new Set(
-  "push pop shift unshift splice sort reverse fill copyWithin set add delete clear".split(" "),
+  `push pop shift unshift splice sort reverse fill copyWithin set add delete clear getOrInsert getOrInsertComputed
+  setFromBase64 setFromHex`.split(/\s+/),
 );
 
 /** Returns the variable whose contents an AST node mutates: `table` for `table.a[1] = 2`. */
