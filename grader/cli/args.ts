@@ -51,7 +51,7 @@ export function parseArguments<Options extends OptionSpecs>(
 
 /**
  * Recovers the flags that npm moved into `npm_config_*` variables because no `--` came before them. That happens even
- * to a correct command in PowerShell, which removes the `--` when it calls the launcher of npm 10.8.
+ * to a correct command in PowerShell, which can remove the `--` on the way to npm.
  *
  * This works for `--watch` and `--seed=3`. Given `--seed 3`, npm stores "true" and passes 3 as a positional argument
  * without saying which one, so we can only suggest a spelling that works in every shell.

@@ -18,7 +18,15 @@ const sharedGlobals = [
     "Uint32Array",
     "Int8Array",
   ],
-  ...["Int16Array", "Int32Array", "Float32Array", "Float64Array", "BigInt64Array", "BigUint64Array"],
+  ...[
+    "Int16Array",
+    "Int32Array",
+    "Float16Array",
+    "Float32Array",
+    "Float64Array",
+    "BigInt64Array",
+    "BigUint64Array",
+  ],
   ...["URL", "URLSearchParams", "TextEncoder", "TextDecoder", "atob", "btoa"],
   ...["AbortController", "Event", "EventTarget", "CustomEvent", "DOMException"],
 ];

@@ -17,7 +17,7 @@ const shellRules: readonly Rule[] = [
   [/ < /, "PowerShell can't redirect input with <"],
 ];
 
-/** PowerShell drops a bare `--` on the way to npm 10.8, so these rules keep flags recoverable. See cli/args.ts. */
+/** PowerShell can drop a bare `--` on the way to npm, so these rules keep flags recoverable. See cli/args.ts. */
 const scriptRules: readonly Rule[] = [
   [/^npm run [\w:]+(?: (?!-)[^ "]+)* --\w/, "npm warns about flags that don't follow --"],
   [/(?:^| )-- (?:.* )?--[\w-]+ [^-]/, "PowerShell can separate a flag from its value, so write --name=value"],

@@ -1,6 +1,6 @@
 /*
  * Decides at compile time what every name in a file means. JavaScript would look up an undeclared one in the host, where
- * `name` and `self` exist in a browser, `navigator` in some versions of Node, and none of them in a sandbox. Each use of
+ * `name` and `self` exist in a browser, `Buffer` in Node, and none of them in a sandbox. Each use of
  * such a name therefore becomes a call that throws, with advice. The rest of the file still runs and earns its points.
  */
 import type MagicString from "magic-string";
