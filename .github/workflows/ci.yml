@@ -54,7 +54,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # Without it, .ci/run skips the steps "windows" and "node-versions".
+      # Without it, .ci/run skips the step "node-versions".
       - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
