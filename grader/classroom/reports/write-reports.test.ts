@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { gunzipSync } from "node:zlib";
-import { entries } from "tar";
+import { entriesSync } from "tar";
 import { expect, test } from "vitest";
 import { type Entry, fromBuffer, type Options, type ZipFile } from "yauzl";
 import { commonAnomalies } from "#engine/course/rules.ts";
@@ -158,7 +158,7 @@ test("Canvas feedback keeps the downloaded name, and has the format that the nam
   expect([...(await readZip(ada)).keys()]).toEqual(["90-feedback.html", "90.1-test2-trace.html"]);
   expect(String(bob)).toMatch(/^90 Counter: feedback for BOBBY Surname\n\nMark: pending/);
   // Every member sees the team's feedback, so it must not have Dinah's override.
-  const [page] = await Array.fromAsync(entries(gunzipSync(red ?? ""), { strict: true }), (entry) =>
+  const [page] = Iterator.from(entriesSync(gunzipSync(red ?? ""), { strict: true })).map((entry) =>
     entry.text(),
   );
   expect(page).toMatch(/Feedback for red team.*>Mark<\/th><td class="numeric">10 of 10/s);

@@ -9,7 +9,7 @@ import { runProcessSync } from "#support/subprocess.ts";
 import { formatTooDeeplyNested } from "./compile-files.ts";
 import type { SubmissionSource } from "./submission.ts";
 
-/** Each level of nesting can double the parsers' work, which is still quick at this depth. */
+/** The parsers' work grows faster than the depth of nesting, but is still quick at this one. */
 const maxSafeDepth = 16;
 
 /** Parses stdin with both parsers, while a second thread enforces limits on memory and CPU time on every platform. */

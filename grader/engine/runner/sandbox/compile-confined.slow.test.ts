@@ -10,8 +10,8 @@ import { checkSandboxSupport } from "./launch.ts";
 const unsupportedReason = checkSandboxSupport();
 if (unsupportedReason) console.log(`Skipped the tests of confined compilation: ${unsupportedReason}`);
 
-/** The parser needs 2^40 steps for the first, and overflows its stack on the second. */
-const ambiguous = `x=${"f<{[".repeat(40)}1${"]:1}".repeat(40)}`;
+/** The parsers need minutes for the first, since a line costs the square of its depth, and overflow their stack on the second. */
+const ambiguous = `x=${"f<{[".repeat(160)}1${"]:1}".repeat(160)};\n`.repeat(1000);
 const nested = `x=${"(".repeat(50_000)}1${")".repeat(50_000)}`;
 const valid = "export const a = 1;";
 
@@ -36,11 +36,11 @@ describe.skipIf(unsupportedReason !== undefined)("in a sandbox", () => {
     );
   });
 
-  test("500 files that hang the parser get only two tries, and don't affect an earlier file", async () => {
-    const hostile = Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`f${i}.ts`, ambiguous]));
+  test("20 files that hang the parser get only two tries, and don't affect an earlier file", async () => {
+    const hostile = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`f${i}.ts`, ambiguous]));
     const { files } = await compileConfined("90-counter", writeFiles({ "a.ts": valid, ...hostile }));
     const count = (text: string) => files.filter(({ error }) => error?.includes(text)).length;
-    expect([count("could not be compiled"), count("was not compiled")]).toEqual([2, 498]);
+    expect([count("could not be compiled"), count("was not compiled")]).toEqual([2, 18]);
     expect(files.filter(({ error }) => error === undefined).map(({ file }) => file)).toEqual(["a.ts"]);
   });
 

@@ -23,8 +23,8 @@ export interface ConfinedCompileOptions extends Pick<SubmissionSource, "lineTrac
 }
 
 /**
- * Compiles an untrusted submission in a sandbox. A few hundred crafted characters make the parser take exponential time
- * and memory, and 10,000 nested parentheses crash it. Such a file is rejected, and the others are compiled without it.
+ * Compiles an untrusted submission in a sandbox. Crafted nesting can keep the parser busy for minutes,
+ * and 10,000 nested parentheses crash it. Such a file is rejected, and the others are compiled without it.
  * However many there are, a submission gets at most three attempts.
  *
  * @throws Error if the compiler fails before it has looked at the submission, or if the machine keeps killing it.
