@@ -50,7 +50,8 @@ export function isStorageNewer(): boolean {
   }
 }
 
-const isRefused = isStorageNewer();
+// Node loads this module to draw the stills, and prints a warning if its own localStorage is touched.
+const isRefused = isPage && isStorageNewer();
 
 /** Tells the reader that `isStorageNewer`. */
 export const newerStorageNotice =
