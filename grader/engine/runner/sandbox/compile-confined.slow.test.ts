@@ -10,7 +10,7 @@ import { checkSandboxSupport } from "./launch.ts";
 const unsupportedReason = checkSandboxSupport();
 if (unsupportedReason) console.log(`Skipped the tests of confined compilation: ${unsupportedReason}`);
 
-/** The parsers need minutes for the first, since a line costs the square of its depth, and overflow their stack on the second. */
+/** The first exhausts the parsers' time or memory, since a line costs the square of its depth. The second overflows their stack. */
 const ambiguous = `x=${"f<{[".repeat(160)}1${"]:1}".repeat(160)};\n`.repeat(1000);
 const nested = `x=${"(".repeat(50_000)}1${")".repeat(50_000)}`;
 const valid = "export const a = 1;";

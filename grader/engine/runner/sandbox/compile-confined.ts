@@ -23,7 +23,7 @@ export interface ConfinedCompileOptions extends Pick<SubmissionSource, "lineTrac
 }
 
 /**
- * Compiles an untrusted submission in a sandbox. Crafted nesting can keep the parser busy for minutes,
+ * Compiles an untrusted submission in a sandbox. Crafted nesting can exhaust the parser's time or memory,
  * and 10,000 nested parentheses crash it. Such a file is rejected, and the others are compiled without it.
  * However many there are, a submission gets at most three attempts.
  *

@@ -2,6 +2,7 @@
 
 import { intlMembers, removedMembers, replacedGlobals } from "#engine/compiler/built-ins.ts";
 import { createFloatArrays } from "./float-arrays.ts";
+import "./polyfills.ts";
 
 // Cost tests replace this global with one that charges for copying, and the copies below are ours.
 const Bytes = Uint8Array;

@@ -61,6 +61,8 @@ test.each([
   ['text.split("")', 1000],
   ["/b/.exec(text)", 1000],
   ["JSON.stringify(list).length", 4722],
+  ["RegExp.escape(json).length", 7722],
+  ["Uint8Array.fromHex('00'.repeat(1000)).toBase64().length", 1084],
   ["JSON.parse(json)", 4722],
   ["structuredClone(list)", 1000],
   ["{ const f = (n, r = n > 0 ? f(n - 1) : null.x) => r; try { f(99); } catch {} }", 100],
