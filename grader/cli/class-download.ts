@@ -1,22 +1,28 @@
 /* How `class grade` reads a download and its file of times. Nothing here writes to the class folder. */
 
 import { basename, resolve } from "node:path";
-import { countAssignmentColumns, findAssignment } from "#classroom/gradebook/assignments.ts";
-import { describeAssignments, type ReadDownload } from "#classroom/gradebook/build-gradebook.ts";
-import { type ClassFolder, classFiles } from "#classroom/gradebook/class-folder.ts";
-import { getChapterSlug, getColumnKey, listChapterColumns } from "#classroom/gradebook/columns.ts";
-import { listMismatches } from "#classroom/gradebook/compare-platform.ts";
-import type { GradebookAssignment } from "#classroom/gradebook/gradebook.ts";
-import type { PlatformFacts } from "#classroom/gradebook/platform-facts.ts";
-import { getDeadline, getSubmitterClosingTimeMs } from "#classroom/gradebook/policy.ts";
-import { findSubmitter, listSubmitters } from "#classroom/gradebook/roster.ts";
-import { GradebookStore } from "#classroom/gradebook/store.ts";
-import { assertRightDeadline } from "#classroom/intake/check-download.ts";
+import { toPrintable } from "#classroom/intake/printable.ts";
 import { readSubmissions } from "#classroom/intake/read-submissions.ts";
 import { formatNames } from "#classroom/intake/select-files.ts";
-import { formatIntakeTable, toPrintable } from "#classroom/intake/table.ts";
-import { readTimes } from "#classroom/intake/times.ts";
-import type { IntakeRow } from "#classroom/intake/types.ts";
+import { findAssignment } from "#classroom/marking/assignments.ts";
+import { describeAssignments } from "#classroom/marking/mark-class.ts";
+import { formatTime } from "#classroom/reports/marks.ts";
+import { classFiles } from "#classroom/settings/class-files.ts";
+import { getChapterSlug, getColumnKey, listAssignmentKeys } from "#classroom/settings/columns.ts";
+import { listSubmitters } from "#classroom/settings/roster.ts";
+import type { DownloadContents } from "#classroom/store/download.ts";
+import { addDownload } from "#classroom/store/download-log.ts";
+import { hashJson, mapFiles } from "#classroom/store/hash.ts";
+import type { SourcePack } from "#classroom/store/store.ts";
+import { createTimeReader } from "#classroom/tables/read-time.ts";
+import { listArrivals } from "#classroom/work/arrivals.ts";
+import { assertRightDeadline } from "#classroom/work/check-download.ts";
+import { type ClassFolder, readClassFolder } from "#classroom/work/class-folder.ts";
+import { listMismatches } from "#classroom/work/compare-platform.ts";
+import { type FiledDownload, findTakenMs, overlaps } from "#classroom/work/filed-downloads.ts";
+import { formatIntakeTable, type IntakeRow, listDownloadRows } from "#classroom/work/intake-table.ts";
+import { listStrays } from "#classroom/work/owner-doubts.ts";
+import { dateArrival } from "#classroom/work/sightings.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { startIntakeProgress } from "./class-output.ts";
 
@@ -24,125 +30,144 @@ import { startIntakeProgress } from "./class-output.ts";
 export interface DownloadFlags {
   readonly times?: string | undefined;
   readonly "time-zone"?: string | undefined;
+  readonly taken?: string | undefined;
   readonly "on-time"?: boolean | undefined;
   readonly "confirm-chapters"?: boolean | undefined;
-}
-
-/** Returns the extensions, groups and other facts in the file behind `--times`, by column. This stores nothing. */
-export function readPlatformFacts(
-  folder: ClassFolder,
-  exports: readonly string[],
-  chapters: readonly string[],
-  { times: timesFile, "time-zone": timeZone }: DownloadFlags,
-): Map<string, PlatformFacts> {
-  const { root, policy, roster } = folder;
-  const submitters = chapters.flatMap((chapter) => listSubmitters(roster, chapter));
-  const { moodle, canvas } = readTimes(
-    { root, exports, chapters, roster, timesFile, timeZone, classTimeZone: policy.timeZone },
-    submitters,
-  );
-  if (moodle.length + canvas.length === 0) return new Map();
-  // An assignment has one due date, so its extensions say nothing about late work on a chapter that was due before.
-  const getDueMs = (chapter: string) => Date.parse(policy.chapters[getColumnKey(chapter)]?.due ?? "");
-  const current = chapters.filter(
-    (chapter) => !chapters.some((other) => getDueMs(other) > getDueMs(chapter)),
-  );
-  return new Map(
-    current.map((chapter) => [
-      chapter,
-      { moodle, canvas, chapterCount: countAssignmentColumns(folder, chapter, current) },
-    ]),
-  );
+  readonly reassign?: boolean | undefined;
 }
 
 /**
  * Reads everyone's work from the exports, including those whom `--only` leaves out, and prints the intake table.
  *
+ * @returns The folder as it is with the download, and the source files to store.
  * @throws UsageError if the exports have no work, or are for another deadline.
  */
 export async function readDownload(
-  folder: ClassFolder,
+  stored: ClassFolder,
   exports: readonly string[],
-  chapters: readonly string[],
-  values: DownloadFlags,
+  columns: readonly string[],
+  flags: DownloadFlags,
   jobs = 1,
-): Promise<ReadDownload> {
-  const { root, roster, policy } = folder;
-  const onProgress = startIntakeProgress();
-  const read = await readSubmissions({
+): Promise<{ folder: ClassFolder; packs: readonly SourcePack[] }> {
+  const { root, roster, policy } = stored;
+  const filing = fileUnderAssignments(stored, columns);
+  const takenMs = flags.taken === undefined ? undefined : parseTaken(flags.taken, policy.timeZone);
+  const { packs, ...read } = await readSubmissions({
     root,
     exports,
     roster,
-    chapters: chapters.map(getChapterSlug),
-    getDeadline(name, slug) {
-      const submitter = findSubmitter(roster, name, slug);
-      const column = chapters.find((candidate) => getChapterSlug(candidate) === slug) ?? slug;
-      return submitter && getDeadline(policy, submitter, column);
-    },
-    listDeadlines(name, slug) {
-      const submitter = findSubmitter(roster, name, slug);
-      return listChapterColumns(policy, [slug]).flatMap((column) => {
-        const due = submitter && getDeadline(policy, submitter, column);
-        return due ? [{ due, closingMs: getSubmitterClosingTimeMs(policy, submitter, column) }] : [];
-      });
-    },
+    chapters: filing.assignments.flat().map(getChapterSlug),
     classTimeZone: policy.timeZone,
-    timesFile: values.times,
-    timeZone: values["time-zone"],
-    assumesOnTime: values["on-time"],
+    timesFile: flags.times,
+    timeZone: flags["time-zone"],
     jobs,
-    onProgress,
+    onProgress: startIntakeProgress(),
   });
-  const store = new GradebookStore(folder.path);
-  const hasWork = (name: string, chapter: string) =>
-    (store.listSubmissions(chapter, name).length > 0 && store.readReceipt(chapter, name) !== undefined) ||
-    read.candidates.some(
-      (candidate) => candidate.submitter === name && candidate.chapter === getChapterSlug(chapter),
-    );
-  // An export with only the late students lacks everyone else, but their work isn't missing.
-  const rows = read.rows.filter(
-    ({ outcome, submitter = "" }) =>
-      outcome !== "missing" || !chapters.every((chapter) => hasWork(submitter, chapter)),
+  const contents = { ...filing, ...read, takenMs, isOnTime: flags["on-time"], isReassigned: flags.reassign };
+  const source = toPrintable(formatNames(exports.map((path) => basename(resolve(path)))));
+  const folder = readClassFolder(stored.path, root, {
+    log: addDownload(stored.log, contents, source, new Date()),
+  });
+  const id = hashJson(contents);
+  const download = folder.downloads.find((one) => one.id === id) as FiledDownload;
+  console.log(
+    formatIntakeTable([...listDownloadRows(folder, download), ...(await listMismatchRows(folder, download))]),
   );
-  const assignments = await describeAssignments(folder, new Date());
-  const intake = { ...read, rows: [...rows, ...listMismatchRows(folder, assignments, chapters)] };
-  console.log(`${formatIntakeTable(intake)}\n`);
-  for (const number of chapters.map(getColumnKey))
+  const taken = formatTime(new Date(findTakenMs(download, folder.downloads, policy)).toISOString(), policy);
+  console.log(`It counts as downloaded on ${taken}. If that is wrong, pass --taken=TIME.\n`);
+  for (const number of columns.map(getColumnKey))
     if (policy.chapters[number]?.due === undefined)
       console.log(
         `Chapter ${number} has no "due" time in ${classFiles.policy}, so nothing is late or missing.\n`,
       );
-  if (!values["confirm-chapters"]) assertRightDeadline(folder, assignments, chapters, intake);
-  // The wrong file or chapter would otherwise open a column of zeros.
-  const opensColumn = chapters.some((chapter) => !store.hasColumn(chapter));
-  const hasEvidence = intake.rows.some(({ outcome, clues }) => outcome === "rejected" || clues);
-  if (intake.candidates.length === 0 && (opensColumn || !hasEvidence))
+  if (!flags["confirm-chapters"]) assertRightAssignment(folder, download, packs);
+  // The wrong folder would otherwise open a column of zeros.
+  const arrivals = listArrivals(folder).filter((one) => one.download === download);
+  if (!arrivals.some(({ owner }) => owner) && listStrays(arrivals).length === 0)
     throw new UsageError("Nothing was taken, so the gradebook is unchanged. The table above says why.");
-  const names = exports.map((path) => basename(resolve(path)));
-  return { ...intake, source: toPrintable(formatNames(names)) };
+  // What has been derived from a folder is cached, and some of it will differ once the files are in the store.
+  return { folder: listStrays(arrivals).length > 0 ? { ...folder } : folder, packs };
 }
 
-function listMismatchRows(
+/** Groups the columns by their deadline. An entry has one owner, so those of one deadline must have the same teams. */
+function fileUnderAssignments(
   folder: ClassFolder,
-  assignments: readonly GradebookAssignment[],
-  chapters: readonly string[],
-): IntakeRow[] {
-  const rows = new Map<string, IntakeRow>();
-  for (const slug of chapters) {
-    const deadline = findAssignment(assignments, slug);
-    for (const { submitter, text } of listMismatches(folder, { slug, deadline }))
-      rows.set(`${submitter} ${text}`, {
-        outcome: "mismatch",
-        entry: "",
-        submitter,
-        details: [toPrintable(text)],
-      });
-  }
-  return [...rows.values()];
+  columns: readonly string[],
+): Pick<DownloadContents, "assignments" | "columnCount"> {
+  const getDueMs = (column = "") =>
+    Date.parse(folder.policy.chapters[getColumnKey(column)]?.due ?? "") || Number.MAX_SAFE_INTEGER;
+  const assignments = [...Map.groupBy(columns, getDueMs).values()].sort(
+    (a, b) => getDueMs(b[0]) - getDueMs(a[0]),
+  );
+  const [latest = []] = assignments;
+  const [first = ""] = latest;
+  const describeTeams = (column: string) => JSON.stringify(listSubmitters(folder.roster, column));
+  const different = latest.find((column) => describeTeams(column) !== describeTeams(first));
+  if (different !== undefined)
+    throw new UsageError(
+      `Chapters ${first.slice(0, 2)} and ${different.slice(0, 2)} have different teams. Use --chapters to read them in separate commands.`,
+    );
+  const keys = listAssignmentKeys(folder).find((group) => group.includes(getColumnKey(first))) ?? [];
+  return { assignments, columnCount: Math.max(latest.length, keys.length) };
 }
 
-/** Returns whether a download has an entry from Canvas's test student. */
-export function hasTestUpload({ roster }: ClassFolder, download: ReadDownload | undefined): boolean {
-  const logins = roster.students.filter(({ isTestStudent }) => isTestStudent).map(({ login }) => login);
-  return download?.rows.some(({ submitter = "" }) => logins.includes(submitter)) ?? false;
+function parseTaken(text: string, timeZone: string | undefined): number {
+  const reading =
+    text === "now" ? { time: new Date().toISOString() } : createTimeReader([text], { timeZone })(text);
+  if ("problem" in reading) throw new UsageError(`--taken is "${text}", ${reading.problem}.`);
+  if (Date.parse(reading.time) > Date.now())
+    throw new UsageError(`--taken is "${text}", which is in the future.`);
+  return Date.parse(reading.time);
+}
+
+function assertRightAssignment(
+  folder: ClassFolder,
+  download: FiledDownload,
+  packs: readonly SourcePack[],
+): void {
+  const describeTable = ({ table }: FiledDownload) =>
+    JSON.stringify([...table.moodle, ...table.canvas].filter(({ timeMs }) => timeMs));
+  const getDue = ({ home }: FiledDownload) => folder.policy.chapters[getColumnKey(home[0] ?? "")]?.due;
+  const other = folder.downloads.find(
+    (one) =>
+      !overlaps(one.home, download.home) &&
+      getDue(one) !== getDue(download) &&
+      describeTable(one) === describeTable(download),
+  );
+  if (other && describeTable(download) !== "[]")
+    throw new UsageError(
+      `Nothing was stored, because this file of times came with download ${other.number}, for --chapters="${other.home.map(getColumnKey)}". ` +
+        "Pass this assignment's own. If that download was the mistake, take it back with `npm run class undo`. " +
+        "If both are right, add --confirm-chapters.",
+    );
+  // A checkout holds every week's work, so it says nothing.
+  const own = listArrivals(folder).filter((one) => one.download === download && !one.upload.checkout);
+  const uploads = own.flatMap((arrival) => {
+    const { upload, owner: submitter, home } = arrival;
+    const { blobs, versions } = packs[download.uploads.indexOf(upload)] as SourcePack;
+    const works = upload.works
+      .filter(({ names, alternative }) => names.length > 0 && !alternative)
+      .map(
+        ({ chapter, folder }) =>
+          [chapter, mapFiles(versions[folder] ?? {}, (index) => blobs[index] ?? "")] as const,
+      );
+    if (!submitter || works.length === 0) return [];
+    const { timeMs } = dateArrival({ folder, column: home[0] ?? "", submitter, due: undefined }, arrival);
+    return { submitter, works: new Map(works), timeMs };
+  });
+  assertRightDeadline(folder, download.assignments.flat().sort(), uploads);
+}
+
+async function listMismatchRows(folder: ClassFolder, { home }: FiledDownload): Promise<IntakeRow[]> {
+  const assignments = await describeAssignments(folder, new Date());
+  const mismatches = home.flatMap((slug) =>
+    listMismatches(folder, { slug, deadline: findAssignment(assignments, slug) }),
+  );
+  const distinct = new Map(mismatches.map((one) => [`${one.submitter} ${one.text}`, one]));
+  return [...distinct.values()].map(({ submitter, text }) => ({
+    outcome: "mismatch",
+    entry: "",
+    submitter,
+    details: [toPrintable(text)],
+  }));
 }

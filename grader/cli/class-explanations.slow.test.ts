@@ -3,9 +3,11 @@
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, inject, test } from "vitest";
-import { storeIntake } from "#classroom/gradebook/build-gradebook.ts";
-import { initClassFolder, readClassFolder } from "#classroom/gradebook/class-folder.ts";
-import { explainSubmission, type FailureExplanation } from "#classroom/grading/explain-submission.ts";
+import { addTestDownload } from "#classroom/gradebook/test-class.ts";
+import { explainSubmission } from "#classroom/grading/explain-submission.ts";
+import { initClassFolder } from "#classroom/settings/class-files.ts";
+import type { FailureExplanation } from "#classroom/store/results.ts";
+import { readClassFolder } from "#classroom/work/class-folder.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { replay } from "#engine/replay/replay.ts";
 import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
@@ -149,13 +151,7 @@ describe.skipIf(unsupportedReason !== undefined)("a failing submission under a s
     initClassFolder(classFolder, projectRoot);
     writeFileSync(join(classFolder, "roster.csv"), "login,name\nada,Ada Lovelace\n");
     const files = { "idempotent-server.ts": readFileSync(join(folder, "idempotent-server.ts"), "utf8") };
-    const origin = { platform: "folder", entries: ["ada"] } as const;
-    const candidates = [{ submitter: "ada", chapter, files, submittedAt: undefined, origin }];
-    storeIntake(readClassFolder(classFolder, projectRoot), [chapter], {
-      candidates,
-      rejections: [],
-      rows: [],
-    });
+    addTestDownload(classFolder, [chapter], new Date(0), { owner: "ada", files });
     const { replay, message } = findRun((text) => text.endsWith(":0"));
     const { status, stdout } = runCli("replay", replay, `--class=${classFolder}`, "--student=Ada");
     expect(stdout.replace(/\s+/g, " ")).toContain(message);

@@ -5,9 +5,8 @@ import { cp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { updateGradebook } from "#classroom/gradebook/build-gradebook.ts";
-import { type ClassFolder, classFiles } from "#classroom/gradebook/class-folder.ts";
-import { countHeldMarks, describeHolds } from "#classroom/gradebook/evidence/format-holds.ts";
 import { recordPublication } from "#classroom/gradebook/export-history.ts";
+import { countHeldMarks, describeHolds } from "#classroom/gradebook/format-holds.ts";
 import {
   formatChange,
   formatGains,
@@ -16,12 +15,15 @@ import {
   listProblems,
 } from "#classroom/gradebook/format-marks.ts";
 import type { Gradebook, MarkChange } from "#classroom/gradebook/gradebook.ts";
-import type { Submitter } from "#classroom/gradebook/roster.ts";
+import { saveLog } from "#classroom/gradebook/migrate.ts";
 import { listWarnings } from "#classroom/gradebook/warnings.ts";
 import { type BatchProgress, describeOutdatedResults } from "#classroom/grading/batch.ts";
 import { explainOmittedRows } from "#classroom/reports/csv-exports.ts";
 import { replacedColumnsFile } from "#classroom/reports/replaced-columns.ts";
 import { writeReports } from "#classroom/reports/write-reports.ts";
+import { classFiles } from "#classroom/settings/class-files.ts";
+import type { Submitter } from "#classroom/settings/roster.ts";
+import type { ClassFolder } from "#classroom/work/class-folder.ts";
 import { formatCommand } from "#engine/course/format-command.ts";
 import { formatNumber, pluralize } from "#lib/text";
 import { displayPath } from "#support/files.ts";
@@ -54,7 +56,7 @@ export function startIntakeProgress(): (done: number, total: number) => void {
  */
 export function createProgressPrinter(): (progress: BatchProgress) => void {
   const startMs = performance.now();
-  return ({ submission: { submitter, chapter }, gradedParts, problem, done, total }) => {
+  return ({ submitter, chapter, gradedParts, problem, done, total }) => {
     const minutes = Math.round((((performance.now() - startMs) / done) * (total - done)) / 60_000);
     const left = minutes === 0 ? "" : ` (about ${pluralize(minutes, "minute")} left)`;
     const graded = gradedParts.length > 0 ? `graded ${gradedParts.join(", ")}` : undefined;
@@ -161,6 +163,14 @@ export async function previewMarks(
 }
 
 const failedRegrades = "These couldn't be graded again, so their earlier results stand:";
+
+/** Stores a folder's downloads, and says which of its files that converted. */
+export function storeLog(folder: ClassFolder): void {
+  for (const original of saveLog(folder))
+    console.log(
+      `Converted a file from Windows-1252 to UTF-8. Check its names. The original is ${displayPath(original)}.\n`,
+    );
+}
 
 /** Prints the held marks of the whole class, since the exports have them all, and returns their number. */
 function printHolds(gradebook: Gradebook, { path }: ClassFolder): number {

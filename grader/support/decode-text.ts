@@ -1,20 +1,9 @@
 import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
 
 /**
- * Decodes a text file, and returns it with LF line endings and no byte order mark. Besides UTF-8, Windows tools write UTF-16
- * (`>` in Windows PowerShell 5.1) and Windows-1252 (Excel's plain CSV). It works in a browser too.
+ * Decodes a text file as its byte order mark says, or else as UTF-8, and returns it with LF line endings. As in Node, a byte that
+ * isn't valid becomes U+FFFD. It works in a browser too.
  */
 export function decodeText(bytes: Uint8Array): string {
-  // A byte order mark overrides the encoding. Statistical detectors are no use here, since they misread short lists of names.
-  return legacyHookDecode(bytes, isUtf8(bytes) ? "utf-8" : "windows-1252").replaceAll("\r\n", "\n");
-}
-
-/** This stands in for the function of that name in `node:buffer`, which browsers lack. */
-function isUtf8(bytes: Uint8Array): boolean {
-  try {
-    new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-    return true;
-  } catch {
-    return false;
-  }
+  return legacyHookDecode(bytes, "utf-8").replaceAll("\r\n", "\n");
 }

@@ -16,7 +16,6 @@ import {
   type ChapterOutline,
   getAssignmentKey,
   getAssignmentPoints,
-  getAssignmentWeight,
   listCoreParts,
   listDueChapters,
   type ScheduledLecture,
@@ -137,13 +136,8 @@ function formatWeekRow({ number, assignments }: ScheduledWork, topic: string, ho
     number,
     topic,
     assignments.map(formatRange).join(", "),
-    assignments
-      .map(
-        (due) =>
-          `${getAssignmentKey(due)} (${getAssignmentPoints(due)} points, weight ${getAssignmentWeight(due)})`,
-      )
-      .join(", "),
-    assignments.reduce((sum, due) => sum + getAssignmentWeight(due), 0),
+    assignments.map((due) => `${getAssignmentKey(due)} (${getAssignmentPoints(due)} points)`).join(", "),
+    assignments.reduce((sum, due) => sum + getAssignmentPoints(due), 0),
     Math.round(hours),
   ];
 }
@@ -175,7 +169,7 @@ function renderSyllabus(weeks: readonly ScheduledWeek[], lectures: readonly Sche
     formatSchedule(rows),
     `The midterm covers the assigned parts and readings of chapters ${list.format(midterm)}, and the final ` +
       "covers the whole term.",
-    "For the instructor, these commands set up the deadlines and weights, and write both exams:",
+    "For the instructor, these commands set up the deadlines, and write both exams:",
     [
       `    npm run class init ../class -- --weeks=${weeks.length} --start=2027-01-11`,
       exam(`--name=midterm --chapters="${midterm.join(",")}" --points=21`),

@@ -338,14 +338,6 @@ export const getAssignmentPoints = ({ chapter, parts, challenge }: WeeklyAssignm
     .filter((part) => parts.includes(part) || part.part === challenge?.part)
     .reduce((sum, { points }) => sum + points, 0);
 
-/** Returns an assignment's weight in the course, which is ten per hour of its parts, rounded to five. */
-export const getAssignmentWeight = ({ parts, challenge }: WeeklyAssignment) =>
-  5 *
-  Math.max(
-    1,
-    Math.round(2 * (sumHours(parts.flatMap(({ effort }) => effort ?? [])) + (challenge?.hours ?? 0))),
-  );
-
 /** Returns the hours that a week's chapters take. */
 export const sumChapterHours = ({ assignments }: ScheduledWork) =>
   assignments.reduce((sum, { hours, challenge }) => sum + hours + (challenge?.hours ?? 0), 0);

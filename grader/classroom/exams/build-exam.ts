@@ -7,7 +7,7 @@ import {
 } from "#quiz/chapter-variants.ts";
 import { readQuestionBank } from "#quiz/question-bank.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { type AssignedWork, isAssignedInClass } from "../gradebook/policy.ts";
+import { type AssignedWork, isAssignedInClass } from "../settings/policy.ts";
 import type { OwnQuestion } from "./own-questions.ts";
 import { type ExamHistory, ExamPlanner, type ExamRow } from "./plan-exam.ts";
 import {

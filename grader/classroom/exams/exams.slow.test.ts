@@ -5,7 +5,7 @@ import { projectRoot } from "#engine/course/paths.ts";
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 import { runProcessSync } from "#support/subprocess.ts";
 import { createTestFolder } from "#support/test-folder.ts";
-import { initClassFolder } from "../gradebook/class-folder.ts";
+import { initClassFolder } from "../settings/class-files.ts";
 import type { Exam } from "./build-exam.ts";
 import { examLimits, renderAnswerSheet, renderKey, renderPaper } from "./pages.tsx";
 

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { loadRubrics } from "#engine/course/chapters.ts";
 import { splitLines } from "#engine/variants/patch.ts";
 import { displayPath } from "#support/files.ts";
-import { readLimitedTextFile } from "#support/text-file.ts";
+import { readUnicodeFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { type ChoiceQuestion, getFingerprint } from "./question-pool.ts";
 
@@ -24,7 +24,7 @@ const choiceLine = /^[-*] \[[ xX]\] \S/;
 export async function readOwnQuestions(root: string, path: string): Promise<OwnQuestion[]> {
   if (!existsSync(path)) throw new UsageError(`--add: ${displayPath(path)} doesn't exist.`);
   const parts = (await loadRubrics(root)).flatMap((rubric) => rubric.parts.map(({ part }) => part));
-  return parseOwnQuestions(readLimitedTextFile(path), displayPath(path), parts);
+  return parseOwnQuestions(readUnicodeFile(path), displayPath(path), parts);
 }
 
 /** Parses the text of such a file. `path` is used only in error messages. */

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { findTarget } from "#engine/compiler/targets.ts";
 import { projectRoot } from "#engine/course/paths.ts";
-import { planDeadlines } from "../gradebook/plan-deadlines.ts";
+import { planDeadlines } from "../settings/plan-deadlines.ts";
 import { type ExamRequest, loadExamChapters } from "./build-exam.ts";
 
 /** What one of the syllabus's commands asks for. */

@@ -3,13 +3,16 @@ import { join } from "node:path";
 import { parse } from "csv-parse/sync";
 import { beforeEach, expect, test } from "vitest";
 import { createTestFolder } from "#support/test-folder.ts";
-import type { MoodleParticipant } from "../intake/types.ts";
 import { explainOmittedRows, toPlatformFiles } from "../reports/csv-exports.ts";
+import { sampleInputs, samplePart } from "../reports/sample-gradebook.ts";
 import { writeReports } from "../reports/write-reports.ts";
-import { assertPointsPossible } from "./build-gradebook.ts";
+import { emptyTable, type MoodleParticipant } from "../store/download.ts";
+import type { FiledDownload } from "../work/filed-downloads.ts";
+import { collectFacts } from "../work/platform-rows.ts";
+import { assertPointsPossible } from "./check-settings.ts";
 import { formatChange, formatMarksTable } from "./format-marks.ts";
 import {
-  addTestIntake,
+  addTestDownload,
   afterDue,
   due,
   first,
@@ -20,6 +23,7 @@ import {
 } from "./test-class.ts";
 import { listWarnings } from "./warnings.ts";
 
+const withIds = "login,name,id\nada,Ada,1";
 const path = createTestFolder();
 const { submit, update, readReport, readColumn } = openTestClass(path);
 
@@ -37,7 +41,9 @@ test("one student's extension keeps nobody else's mark from the platform, and er
   expect(readColumn("moodle/01+05.csv", 0)).toEqual(["username", "ada"]);
   expect(readColumn("moodle/exam.csv", 3)).toEqual(["exam", "9", "8"]);
   expect(explainOmittedRows(gradebook)).toEqual([
-    "01+05.csv leaves out cy. Chapter 01: Their deadline is still ahead. Grade again after it.",
+    expect.stringMatching(
+      /^01\+05.csv leaves out cy. Chapter 01: No download from after their deadline covers them/,
+    ),
   ]);
   await update({}, scores, roster);
   expect(explainOmittedRows((await update({ extensions }, scores, roster)).gradebook)[0]).toContain(
@@ -84,18 +90,12 @@ test("a deadline keeps its column when it moves, and a column that is split or j
 });
 
 test("feedback goes to the latest upload for its own deadline, when only some chapters were collected again", async () => {
-  const entries = {
-    [first]: "ada_1_9",
-    "02-why-distribute": "ada_1_12",
-    [second]: "ada_1_20",
-    "07-cap": "ada_1_20",
-  };
-  for (const [chapter, name] of Object.entries(entries))
-    addTestIntake(path, [chapter], {
-      rows: [{ outcome: "taken", entry: `${name}_work.zip`, submitter: "ada", details: [] }],
-    });
+  submit("ada", first, 10, 0, 0, "ada_1_9_work.zip");
+  submit("ada", "02-why-distribute", 10, 0, 0, "ada_1_12_work.zip");
+  const assignments = [["07-cap"], [second]];
+  addTestDownload(path, [second], afterDue(7), { owner: "ada", entry: "ada_1_20_work.zip" }, { assignments });
   const chapters = { ...policy.chapters, "02": { due }, "07": { due: "2027-02-08T23:59:00Z" } };
-  writeReports((await update({ chapters })).gradebook);
+  writeReports((await update({ chapters }, "login", withIds)).gradebook);
   expect(new Set(readReport("01+02+05/canvas-feedback.zip").match(/ada_1_\d+/g))).toEqual(
     new Set(["ada_1_12"]),
   );
@@ -106,16 +106,32 @@ test.each([
   [first, { "01": { due } }],
 ])("feedback on %s doesn't go to a later deadline's upload that was since replaced", async (slug, week1) => {
   const collect = (name: string, days: number, chapters: readonly string[]) => {
-    const entry = `${name}_work.zip`;
-    for (const chapter of chapters) {
-      submit("ada", chapter, 10, days, days, { platform: "canvas", entries: [entry] });
-      addTestIntake(path, [chapter], { rows: [{ outcome: "taken", entry, submitter: "ada", details: [] }] });
-    }
+    const parts = [
+      {
+        report: { ...samplePart("01.1", [""]), points: 10 },
+        inputs: sampleInputs,
+        usedExports: [],
+        codeHash: "",
+      },
+    ];
+    const upload = {
+      owner: "ada",
+      entry: `${name}_work.zip`,
+      time: afterDue(days),
+      files: { "a.ts": name },
+      parts,
+    };
+    addTestDownload(path, chapters, afterDue(days), upload, {
+      assignments: [days > 0 ? ["07-cap"] : chapters],
+    });
   };
   collect("ada_1_12", 0, [first, second]);
   collect("ada_1_20", 5, [first, "07-cap"]);
   collect("ada_1_25", 6, ["07-cap"]);
-  writeReports((await update({ chapters: { ...week1, "07": { due: "2027-02-08T23:59:00Z" } } })).gradebook);
+  writeReports(
+    (await update({ chapters: { ...week1, "07": { due: "2027-02-08T23:59:00Z" } } }, "login", withIds))
+      .gradebook,
+  );
   const findRecipient = (folder: string) =>
     readReport(`${folder}/canvas-feedback.zip`).match(/ada_1_\d+/)?.[0];
   expect([slug, "07-cap"].map(findRecipient)).toEqual(["ada_1_12", "ada_1_25"]);
@@ -145,10 +161,10 @@ test("a file that isn't scaled to Moodle's maximum is reported once", async () =
   const moodle = [
     { id: "1", name: "", login: "ada", email: "", group: "", maxGrade: 100 } as MoodleParticipant,
   ];
-  for (const chapter of [first, second]) {
-    submit("ada", chapter, 10, 0);
-    addTestIntake(path, [chapter], { platformFacts: { [chapter]: { moodle, canvas: [], chapterCount: 3 } } });
-  }
+  addTestDownload(path, [first, second], afterDue(1), undefined, {
+    table: { ...emptyTable, moodle },
+    columnCount: 3,
+  });
   const warnings = listWarnings((await update()).gradebook);
   expect(
     warnings.filter((text) => /isn't scaled.*maximum is 80.*--chapters="01,05"/.test(text)),
@@ -159,7 +175,9 @@ test("someone who isn't in Moodle's worksheet is only in the files for Canvas", 
   submit("ada", first, 10, 0);
   const { gradebook } = await update({}, "login,exam\nada,7\nbob,7\ncy,5");
   const moodle = ["ada", "bob"].map((login) => ({ login }) as MoodleParticipant);
-  const platformFacts = new Map([[first, { moodle, canvas: [], chapterCount: 1 }]]);
+  const platformFacts = collectFacts([
+    { home: [first], table: { ...emptyTable, moodle }, columnCount: 1 } as unknown as FiledDownload,
+  ]);
   const files = toPlatformFiles({ ...gradebook, folder: { ...gradebook.folder, platformFacts } });
   expect(parse(files.get("moodle/exam.csv") ?? "").map((row) => row[3])).toEqual(["exam", "7", "7"]);
   expect(files.get("canvas/exam.csv")).toContain("cy,,5");
@@ -223,9 +241,8 @@ test("a file that disappears and returns isn't taken for a new one", async () =>
 test("an override of the assignment settles a rejection, counts in the total, and frees its late days", async () => {
   submit("ada", first, 10, 1);
   submit("cy", first, 5, 0);
-  const receipt = { due, submissionIds: [], rejections: [{ reason: "It is empty." }] };
-  const uploads = [{ submitter: "bob", receipts: { [first]: receipt, [second]: receipt } }];
-  addTestIntake(path, [first, second], { time: afterDue(2).toISOString(), uploads });
+  addTestDownload(path, [first], afterDue(2), { owner: "bob", time: afterDue(0), failure: "It is empty." });
+  addTestDownload(path, [second], afterDue(2));
   const settings = { ...weighted(30, 20), late: { percentPerDay: 10, graceDays: 1 } };
   expect(listHolds((await update(settings)).gradebook)).toEqual([
     expect.stringMatching(/^Assignment 01.05: bob: .* It is empty/),

@@ -1,11 +1,12 @@
-import { findAssignment } from "./assignments.ts";
-import { toLocalTime } from "./class-time.ts";
-import { getColumnKey } from "./columns.ts";
-import { listMismatches } from "./compare-platform.ts";
-import type { ColumnMark, Gradebook, GradebookColumn } from "./gradebook.ts";
-import { findCanvasGroup } from "./platform-facts.ts";
-import { getClosingTimeMs } from "./policy.ts";
-import { GradebookStore } from "./store.ts";
+import { findAssignment } from "../marking/assignments.ts";
+import type { ColumnMark, GradebookColumn } from "../marking/mark-types.ts";
+import { getColumnKey } from "../settings/columns.ts";
+import { getClosingTimeMs } from "../settings/policy.ts";
+import { GradebookStore } from "../store/store.ts";
+import { toLocalTime } from "../tables/class-time.ts";
+import { listMismatches } from "../work/compare-platform.ts";
+import { findCanvasRows } from "../work/platform-facts.ts";
+import type { Gradebook } from "./gradebook.ts";
 
 /** Lists each column's disagreements with the learning platform, and what its feedback withholds or has given away. */
 export function listColumnWarnings(gradebook: Gradebook): string[] {
@@ -32,7 +33,7 @@ function checkPlatform({ folder, assignments }: Gradebook, { slug }: GradebookCo
 function checkCanvasGroups({ folder, rows }: Gradebook, { slug }: GradebookColumn, index: number): string[] {
   const pointsByGroup = new Map<string, Set<number | undefined>>();
   for (const { student, marks } of rows) {
-    const group = findCanvasGroup(folder.platformFacts.get(slug), student);
+    const [group] = findCanvasRows(folder.platformFacts.get(slug), student)?.groups ?? [];
     if (group) pointsByGroup.set(group, (pointsByGroup.get(group) ?? new Set()).add(marks[index]?.points));
   }
   if ([...pointsByGroup.values()].every(({ size }) => size === 1)) return [];

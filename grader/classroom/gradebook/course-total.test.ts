@@ -4,11 +4,11 @@ import * as fc from "fast-check";
 import { beforeEach, expect, test } from "vitest";
 import { createTestFolder, writeFiles } from "#support/test-folder.ts";
 import { writeReports } from "../reports/write-reports.ts";
+import { getClosingTimeMs } from "../settings/policy.ts";
 import { computeCourseTotal } from "./course-total.ts";
 import { formatChange, formatMarksTable, listAwaitedMarks } from "./format-marks.ts";
-import { getClosingTimeMs } from "./policy.ts";
 import {
-  addTestIntake,
+  addTestDownload,
   afterDue,
   due,
   first,
@@ -207,8 +207,7 @@ test("an override or an extension for everyone leaves an excusal alone", async (
 
 test("a relative override doesn't give rejected work a mark", async () => {
   submit("bob", first, 5, 0);
-  const receipts = { [first]: { due, submissionIds: [], rejections: [{ reason: "It is a link." }] } };
-  addTestIntake(path, [first], { uploads: [{ submitter: "ada", receipts }] });
+  addTestDownload(path, [first], afterDue(0), { owner: "ada", failure: "It is a link." });
   const { gradebook } = await update({ overrides: [createOverride("ada", { adjust: 2 })] });
   expect(gradebook.rows[0]?.marks[0]?.points).toBeUndefined();
   expect(listHolds(gradebook)).toEqual([expect.stringMatching(/: ada: .* It is a link/)]);
@@ -244,7 +243,7 @@ test("excusing one member of a team is recorded, frees their late days, and leav
   ]);
 });
 
-test("an attempt is one intake of new code, and nothing that arrives later displaces one", async () => {
+test("an attempt is one download with new code, and nothing that arrives later displaces one", async () => {
   submit("ada", first, 2, -9, -8);
   submit("ada", first, 3, -8);
   submit("ada", first, 3, -7);

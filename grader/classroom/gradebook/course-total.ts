@@ -5,13 +5,14 @@
 
 import { sum } from "#engine/runner/score.ts";
 import { joinWords } from "#lib/text";
-import type { ClassFolder } from "./class-folder.ts";
-import { getColumnKey } from "./columns.ts";
-import type { AssignmentMark, ColumnMark, ComponentTotal, CourseItem, CourseTotal } from "./gradebook.ts";
-import { isChangedByHand } from "./marking/counted-work.ts";
-import { roundPoints, weighPoints } from "./marking/points.ts";
-import { type ComponentPolicy, isExcusedFrom, listScoreColumns, programming } from "./policy.ts";
-import type { Student } from "./roster.ts";
+import { isChangedByHand } from "../marking/counted-work.ts";
+import type { AssignmentMark, ColumnMark } from "../marking/mark-types.ts";
+import { roundPoints, weighPoints } from "../marking/points.ts";
+import { getColumnKey } from "../settings/columns.ts";
+import { type ComponentPolicy, isExcusedFrom, listScoreColumns, programming } from "../settings/policy.ts";
+import type { Student } from "../settings/roster.ts";
+import type { ClassFolder } from "../work/class-folder.ts";
+import type { ComponentTotal, CourseItem, CourseTotal } from "./gradebook.ts";
 
 /**
  * Returns a student's course total, or undefined if the class has none.

@@ -6,16 +6,17 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { parse } from "csv-parse/sync";
-import { selectMarks } from "./assignments.ts";
-import { type ClassFolder, classFiles } from "./class-folder.ts";
-import { getColumnKey } from "./columns.ts";
+import { selectMarks } from "../marking/assignments.ts";
+import type { ColumnMark, MarkRevision } from "../marking/mark-types.ts";
+import { classFiles } from "../settings/class-files.ts";
+import { getColumnKey } from "../settings/columns.ts";
+import { formatAdjustment } from "../settings/policy.ts";
+import { normalizeName } from "../settings/roster.ts";
+import { readOldFacts } from "../store/old-intakes.ts";
+import { GradebookStore } from "../store/store.ts";
+import type { ClassFolder } from "../work/class-folder.ts";
 import { type ExportedCell, type ExportedColumn, isMarked, listExportedColumns } from "./exported-columns.ts";
-import type { ColumnMark, ExportedMark, Gradebook, MarkChange, MarkRevision } from "./gradebook.ts";
-import { readOldFacts } from "./old-intakes.ts";
-import { findMoodleAssignment } from "./platform-facts.ts";
-import { formatAdjustment } from "./policy.ts";
-import { normalizeName } from "./roster.ts";
-import { GradebookStore } from "./store.ts";
+import type { ExportedMark, Gradebook, MarkChange } from "./gradebook.ts";
 
 /** The contents of exports.json. */
 export interface ExportHistory {
@@ -172,7 +173,7 @@ function explainRemoval(
   const row = rows.find(({ student }) => normalizeName(student.login) === normalizeName(login));
   if (!row) return ["no longer enrolled"];
   const assignment = assignments.find(({ slug }) => slug === file);
-  if (assignment?.columns.some(({ isCollected }) => !isCollected)) return ["intake taken back"];
+  if (assignment?.columns.some(({ isCollected }) => !isCollected)) return ["download taken back"];
   const reasons = assignment ? explainColumns(selectMarks(assignment, row.marks), revised) : [];
   return reasons.length > 0 ? reasons : [`${file}.csv is no longer exported`];
 }
@@ -188,11 +189,9 @@ function readOldExports({ path }: ClassFolder, columns: readonly ExportedColumn[
     const [, maximums, ...records] = parse(readFileSync(join(folder, name)), options);
     const maxPoints = Number(maximums?.[5]);
     const covered = columns.find((column) => column.file === file)?.assignment?.columns ?? [];
-    const facts = readOldFacts(
-      join(path, classFiles.store),
-      covered.map(({ slug }) => slug),
-    );
-    const maxGrade = findMoodleAssignment(facts, covered)?.maxGrade;
+    const facts = covered.flatMap(({ slug }) => readOldFacts(join(path, classFiles.store), slug) ?? []);
+    const maxGrade = facts.find(({ moodle, chapterCount }) => moodle[0] && chapterCount <= covered.length)
+      ?.moodle[0]?.maxGrade;
     const moodleMaximum = maxGrade === maxPoints ? undefined : maxGrade;
     return records.flatMap(([, , , login, , text]): RecordedCell[] => {
       const points = text === "EX" ? "excused" : Number(text || Number.NaN);

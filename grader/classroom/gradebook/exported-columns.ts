@@ -1,9 +1,10 @@
 /* The numbers that leave the gradebook. The files for Canvas and Moodle and the history of changes are both made from this list. */
 
+import type { GradebookAssignment } from "../marking/mark-types.ts";
+import { listScoreColumns } from "../settings/policy.ts";
+import { findMoodleAssignment } from "../work/platform-facts.ts";
 import { flagSupervisedWork } from "./course-total.ts";
-import type { Gradebook, GradebookAssignment, GradebookRow } from "./gradebook.ts";
-import { findMoodleAssignment } from "./platform-facts.ts";
-import { listScoreColumns } from "./policy.ts";
+import type { Gradebook, GradebookRow } from "./gradebook.ts";
 
 /** A column to import into a learning platform. */
 export interface ExportedColumn {

@@ -1,11 +1,13 @@
 /* Looks up a student's code for `npm run replay --class`. Handouts don't have this file, so the command loads it by path. */
 
 import { UsageError } from "#support/usage-error.ts";
+import { getChapterSlug } from "../settings/columns.ts";
+import { isSameName, normalizeName } from "../settings/roster.ts";
+import { isPracticeRun } from "../store/results.ts";
+import { GradebookStore } from "../store/store.ts";
+import { readClassFolder } from "../work/class-folder.ts";
+import { collectClassWork } from "../work/class-work.ts";
 import { readGradebook } from "./build-gradebook.ts";
-import { readClassFolder } from "./class-folder.ts";
-import { getChapterSlug } from "./columns.ts";
-import { isSameName } from "./roster.ts";
-import { GradebookStore, isPracticeRun } from "./store.ts";
 
 /**
  * Returns the submission that counts for a student's mark or, if none could be graded, the one that arrived last.
@@ -25,18 +27,22 @@ export async function findSubmission(
   if (!row) throw new UsageError(`--student=${login}: the roster has no enrolled student with this login.`);
   const marks = row.marks
     .filter((candidate) => getChapterSlug(candidate.column) === chapter)
-    .map(({ submitter, heldSubmission, submission = heldSubmission }) => ({ submitter, submission }));
+    .map(({ column, submitter, heldSubmission, submission = heldSubmission }) => ({
+      column,
+      submitter,
+      submission,
+    }));
   const [wanted] = /^\d\d\.\d+/.exec(name) ?? [];
   const mark =
     marks.find(({ submission }) => submission?.report.parts.some(({ part }) => part === wanted)) ??
     marks.findLast(({ submission }) => submission) ??
     marks[0];
   const store = new GradebookStore(folder.path);
-  const stored = (mark ? store.listSubmissions(chapter, mark.submitter.name) : []).sort((a, b) =>
-    a.receivedAt < b.receivedAt ? -1 : 1,
-  );
-  const submission = stored.find(({ path }) => path === mark?.submission?.path) ?? stored.at(-1);
-  if (!submission)
+  const own = mark && collectClassWork(folder).get(mark.column)?.get(normalizeName(mark.submitter.name));
+  const stored = own?.work.submissions.toSorted((a, b) => (a.receivedAt < b.receivedAt ? -1 : 1)) ?? [];
+  const { version } = stored.find(({ id }) => id === mark?.submission?.id) ?? stored.at(-1) ?? {};
+  const files = version && store.readFiles(version);
+  if (!version || !files)
     throw new UsageError(`The gradebook has no submission of chapter ${chapter.slice(0, 2)} by ${login}.`);
   const failures = (mark?.submission?.readExplanations() ?? []).map((run) => ({
     id: run.id,
@@ -44,5 +50,5 @@ export async function findSubmission(
     isPractice: isPracticeRun(run),
   }));
   const parts = mark?.submission?.report.parts ?? [];
-  return { path: submission.path, files: store.readFiles(submission), failures, parts };
+  return { path: store.getPath(version), files, failures, parts };
 }

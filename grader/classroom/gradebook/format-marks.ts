@@ -1,18 +1,11 @@
 import { pluralize } from "#lib/text";
-import { findAssignment, isStarted, selectMarks } from "./assignments.ts";
-import { getColumnKey } from "./columns.ts";
+import { findAssignment, isStarted, selectMarks } from "../marking/assignments.ts";
+import { isChangedByHand } from "../marking/counted-work.ts";
+import type { AssignmentMark, ColumnMark, GradebookAssignment } from "../marking/mark-types.ts";
+import { roundPoints } from "../marking/points.ts";
+import { getColumnKey } from "../settings/columns.ts";
 import { flagSupervisedWork, formatCourseTotal } from "./course-total.ts";
-import type {
-  AssignmentMark,
-  ColumnMark,
-  ExportedMark,
-  Gradebook,
-  GradebookAssignment,
-  GradebookRow,
-  MarkChange,
-} from "./gradebook.ts";
-import { isChangedByHand } from "./marking/counted-work.ts";
-import { roundPoints } from "./marking/points.ts";
+import type { ExportedMark, Gradebook, GradebookRow, MarkChange } from "./gradebook.ts";
 
 /** Returns a student's mark for one of the class's assignments. */
 export function findAssignmentMark(

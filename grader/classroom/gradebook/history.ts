@@ -3,12 +3,12 @@
  * come from comparing two states. They don't depend on which run caused the change, or on whether it was interrupted.
  */
 import { partNumbering } from "#engine/course/releases/part-numbering.ts";
-import type { GradebookColumn, MarkRevision } from "./gradebook.ts";
-import type { CountedColumn } from "./marking/counted-work.ts";
-import type { ScoredSubmission } from "./marking/earned-points.ts";
-import { formatAdjustment, type GradingPolicy, isAssigned } from "./policy.ts";
-import { isSameName } from "./roster.ts";
-import type { PartInputs } from "./store.ts";
+import type { CountedColumn } from "../marking/counted-work.ts";
+import type { ScoredSubmission } from "../marking/earned-points.ts";
+import type { GradebookColumn, MarkRevision } from "../marking/mark-types.ts";
+import { formatAdjustment, type GradingPolicy, isAssigned } from "../settings/policy.ts";
+import { isSameName } from "../settings/roster.ts";
+import type { PartInputs } from "../store/results.ts";
 
 /** The facts that a mark was computed from. */
 export interface MarkBasis {
@@ -18,8 +18,6 @@ export interface MarkBasis {
   /** The ID of the submission that counts. */
   readonly counted: string | undefined;
   readonly submissions: { readonly [id: string]: SubmissionBasis | undefined };
-  /** The IDs of the submissions for other installments that don't count here, because they may have been late. */
-  readonly undated?: readonly string[];
   readonly due: string | undefined;
   readonly isExtended: boolean;
   readonly maxPoints: number;
@@ -33,7 +31,7 @@ export interface MarkBasis {
   readonly adjustments?: readonly string[];
 }
 
-/** The facts about one submission. It has no parts if it couldn't be graded. */
+/** The facts about one submission. */
 export interface SubmissionBasis {
   readonly graceDays?: number;
   readonly penaltyPercent: number;
@@ -50,24 +48,20 @@ export interface HistoryEntry {
 
 /** Returns the facts behind a mark. */
 export function describeBasis({ mark, work }: CountedColumn, { maxAttempts }: GradingPolicy): MarkBasis {
-  const { column, submissions, excluded } = work;
+  const { column, submissions } = work;
   const { override } = mark;
   return {
     partNumbering,
     submitter: mark.submitter.name,
-    counted: submissions.find(({ stored }) => stored.path === (mark.submission ?? mark.heldSubmission)?.path)
-      ?.stored.id,
-    submissions: Object.fromEntries(
-      submissions.map((one) => [one.stored.id, describeSubmission(one, column)]),
-    ),
-    undated: excluded.undated.map(({ stored }) => stored.id),
+    counted: (mark.submission ?? mark.heldSubmission)?.id,
+    submissions: Object.fromEntries(submissions.map((one) => [one.id, describeSubmission(one, column)])),
     due: mark.due,
     isExtended: mark.extension !== undefined,
     maxPoints: column.maxPoints,
     parts: column.parts,
     extraCredit: column.extraCredit,
     requiredStretch: column.requiredStretch,
-    hasIgnoredDraft: excluded.hasDraft,
+    hasIgnoredDraft: mark.hasIgnoredDraft,
     maxAttempts,
     override: override && { points: override.points, reason: override.reason },
     adjustments: mark.adjustments.map(formatAdjustment),
@@ -135,7 +129,8 @@ function* listReasons(
   const replacement = describeReplacement(before, after);
   if (replacement) yield replacement;
   else if (!wasHeld && statuses[0] !== statuses[1] && after.counted === undefined)
-    yield describeDeadlineChange(before, after) ?? "deadline passed";
+    yield describeDeadlineChange(before, after) ??
+      (statuses[1] === "missing" ? "no work by the deadline" : "no download since the deadline");
   for (const id of [before.counted ?? "", after.counted ?? ""]) {
     const old = before.submissions[id];
     const current = after.submissions[id];
@@ -153,10 +148,6 @@ function* listReasons(
 
 /** Says why the submission that counted is no longer considered, or why the one that counts now wasn't before. */
 function describeReplacement(before: MarkBasis, after: MarkBasis): string | undefined {
-  if (after.undated?.includes(before.counted ?? ""))
-    return "the deadlines changed, so undated work for another installment needs a time";
-  if (before.undated?.includes(after.counted ?? ""))
-    return describeDeadlineChange(before, after) ?? "another installment's deadline changed";
   const isGone = before.counted !== undefined && !after.submissions[before.counted];
   const added = Object.keys(after.submissions).filter((id) => !before.submissions[id]);
   if (isGone && before.counted?.startsWith("undated") && added.length > 0)
@@ -186,9 +177,6 @@ function describeDeadlineChange(before: MarkBasis, after: MarkBasis): string | u
 
 /** Names what changed for each part whose score changed. */
 function* compareResults(before: SubmissionBasis, after: SubmissionBasis): Generator<string> {
-  if (Object.keys(before.parts).length === 0) return yield "grading succeeded this time";
-  if (Object.keys(after.parts).length === 0)
-    return yield "earlier result is gone or no longer counts, and grading failed";
   for (const part of Object.keys({ ...before.parts, ...after.parts })) {
     const old = before.parts[part];
     const current = after.parts[part];

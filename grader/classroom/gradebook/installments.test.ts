@@ -5,20 +5,18 @@ import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
 import { createTestFolder, writeFiles } from "#support/test-folder.ts";
-import type { MoodleParticipant, SubmissionPlatform } from "../intake/types.ts";
 import { createInterviewRequest } from "../interviews/prepare-interview.ts";
 import { explainMark } from "../reports/marks.ts";
 import { sampleInputs, samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
 import { toStudentView } from "../reports/student-view.ts";
 import { writeReports } from "../reports/write-reports.ts";
-import { countAssignmentColumns } from "./assignments.ts";
-import { assertPointsPossible, readGradebook, storeIntake } from "./build-gradebook.ts";
-import { readClassFolder } from "./class-folder.ts";
-import { getChapterSlug } from "./columns.ts";
+import { emptyTable, type MoodleParticipant, type SubmissionPlatform } from "../store/download.ts";
+import { readClassFolder } from "../work/class-folder.ts";
+import { findMoodleAssignment } from "../work/platform-facts.ts";
+import { readGradebook } from "./build-gradebook.ts";
+import { assertPointsPossible } from "./check-settings.ts";
 import { findSubmission } from "./find-submission.ts";
-import { findMoodleAssignment } from "./platform-facts.ts";
-import { GradebookStore } from "./store.ts";
-import { addTestIntake, listHolds } from "./test-class.ts";
+import { addTestDownload, listHolds, repeatTestDownloads } from "./test-class.ts";
 import { listWarnings } from "./warnings.ts";
 
 const path = createTestFolder();
@@ -43,7 +41,7 @@ function configure(changes: object = {}, roster = "login,name\nada,Ada") {
 
 beforeEach(() => {
   rmSync(path, { recursive: true, force: true });
-  storeIntake(configure(), [week5, week6], { candidates: [], rejections: [], rows: [] });
+  for (const column of [week5, week6]) addTestDownload(path, [column], day(-9));
 });
 
 /** Collects work for a column. It earns `points` of 10 in 12.1 and 12.3, or in 11.1, and hasn't started the other parts. */
@@ -54,21 +52,6 @@ function handIn(
   platform: SubmissionPlatform = "folder",
   submitter = "ada",
 ) {
-  const chapter = getChapterSlug(column);
-  const submittedAt = days === undefined ? undefined : at(days);
-  const candidate = {
-    submitter,
-    chapter,
-    submittedAt,
-    files: { "a.ts": `${points}` },
-    origin: { platform, entries: ["work.zip"], ...(platform === "git" && { commit: `${days}` }) },
-  };
-  storeIntake(
-    readClassFolder(path, projectRoot),
-    [column],
-    { candidates: [candidate], rejections: [], rows: [] },
-    day(days ?? 20),
-  );
   const inputs = sampleInputs;
   const parts = (column === paxos ? ["11.1"] : ["12.1", "12.3"]).map((part, i) => {
     const report = {
@@ -79,13 +62,21 @@ function handIn(
     };
     return { report, inputs, usedExports: [], codeHash: "" };
   });
-  const store = new GradebookStore(path);
-  for (const stored of store.listSubmissions(chapter, submitter))
-    if (!store.readResult(stored)) store.writeResult(stored, { filesHash: "", parts });
+  const time = days === undefined ? undefined : day(days);
+  const upload = {
+    owner: submitter,
+    time,
+    files: { "a.ts": `${points}` },
+    parts,
+    isCommit: platform === "git",
+  };
+  addTestDownload(path, [column], day(days ?? 20), upload);
 }
 
-const read = (changes: object = {}, today = 30, roster?: string) =>
-  readGradebook(configure(changes, roster), day(today));
+function read(changes: object = {}, today = 30, roster?: string) {
+  repeatTestDownloads(path, day(today));
+  return readGradebook(configure(changes, roster), day(today));
+}
 
 /** Returns each mark, or its status if no submission counts. */
 async function listMarks(...args: Parameters<typeof read>) {
@@ -148,8 +139,7 @@ test("week 5's work doesn't give a 0 to a week 6 that is extended or rejected", 
     10,
     "pending",
   ]);
-  const rejections = [{ submitter: "ada", chapter: "12-raft", reason: "It is damaged." }];
-  storeIntake(configure(), [week6], { candidates: [], rejections, rows: [] });
+  addTestDownload(path, [week6], day(8), { owner: "ada", failure: "It is damaged." });
   expect(await listMarks()).toEqual([10, "held"]);
 });
 
@@ -165,7 +155,7 @@ test("an extension, an override, an excusal and an attempt each concern one inst
   const moodle = [
     { id: "1", name: "", login: "ada", email: "", group: "", extension: at(8) } as MoodleParticipant,
   ];
-  addTestIntake(path, [week6], { platformFacts: { [week6]: { moodle, canvas: [], chapterCount: 1 } } });
+  addTestDownload(path, [week6], day(31), undefined, { table: { ...emptyTable, moodle }, uploads: [] });
   expect(await listMarks()).toEqual([9, 10]);
 });
 
@@ -254,13 +244,14 @@ test("a commit that came after week 5's last attempt still counts when it is col
   handIn(week5, 4, [10, 10], "git");
   handIn(week6, 4, [10, 10], "git");
   expect(await listMarks({ maxAttempts: 1 })).toEqual([10, 10]);
-  expect(listWarnings(await read({ maxAttempts: 1 }))).toEqual([]);
+  expect(listWarnings(await read({ maxAttempts: 1 }))).toEqual([
+    expect.stringContaining('chapter 12a: "maxAttempts"'),
+  ]);
   expect((await read()).rows[0]?.marks.map((mark) => mark.otherSubmissions.length)).toEqual([1, 0]);
 });
 
 test("week 6's work doesn't give a 0 to a week 5 that was rejected", async () => {
-  const rejections = [{ submitter: "ada", chapter: "12-raft", reason: "It is damaged." }];
-  storeIntake(configure(), [week5], { candidates: [], rejections, rows: [] });
+  addTestDownload(path, [week5], day(1), { owner: "ada", failure: "It is damaged." });
   handIn(week6, 7, [10, 10]);
   expect(await listMarks()).toEqual(["held", 10]);
 });
@@ -280,15 +271,13 @@ test("Moodle's maximum applies to the whole upload, until a worksheet covers all
   const moodle = [
     { id: "1", name: "", login: "ada", email: "", group: "", maxGrade: 100 } as MoodleParticipant,
   ];
-  addTestIntake(path, [week5], { platformFacts: { [week5]: { moodle, canvas: [], chapterCount: 2 } } });
-  const passWorksheet = (changes: object) => {
-    const chapterCount = countAssignmentColumns(configure(changes), week5, [week5]);
-    const newFacts = new Map([[week5, { moodle, canvas: [], chapterCount }]]);
-    return readClassFolder(path, projectRoot, { newFacts }).platformFacts;
+  const passWorksheet = (columnCount: number) => {
+    addTestDownload(path, [week5], day(1), undefined, { table: { ...emptyTable, moodle }, columnCount });
+    return configure().platformFacts;
   };
-  const platformFacts = passWorksheet({});
+  const platformFacts = passWorksheet(2);
   expect(findMoodleAssignment(platformFacts, [{ slug: week5 }])).toBeUndefined();
   expect(findMoodleAssignment(platformFacts, [{ slug: paxos }, { slug: week5 }])?.maxGrade).toBe(100);
-  const postponed = passWorksheet({ chapters: { ...chapters, 11: { ...chapters[11], due: at(3) } } });
+  const postponed = passWorksheet(1);
   expect(findMoodleAssignment(postponed, [{ slug: week5 }])?.maxGrade).toBe(100);
 });

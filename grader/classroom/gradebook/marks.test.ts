@@ -4,25 +4,22 @@ import * as fc from "fast-check";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { findPart, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
-import type { TestReport } from "#engine/report/json.ts";
 import { createTestFolder } from "#support/test-folder.ts";
-import type { Candidate, SubmissionPlatform } from "../intake/types.ts";
 import { sampleInputs } from "../reports/sample-gradebook.ts";
 import { writeReports } from "../reports/write-reports.ts";
-import { parseRoster } from "../tables/read-roster.ts";
-import {
-  assertPointsPossible,
-  assertTeamsUnchanged,
-  storeIntake,
-  updateGradebook,
-} from "./build-gradebook.ts";
-import type { ClassFolder } from "./class-folder.ts";
-import { countDaysLate } from "./class-time.ts";
+import { type GradingPolicy, getDeadline, getLatePenalty, isSolutionReleased } from "../settings/policy.ts";
+import { parseRoster } from "../settings/read-roster.ts";
+import { listSubmitters } from "../settings/roster.ts";
+import { emptyTable, type MoodleParticipant } from "../store/download.ts";
+import { GradebookStore } from "../store/store.ts";
+import { countDaysLate } from "../tables/class-time.ts";
+import type { ClassFolder } from "../work/class-folder.ts";
+import { fileDownloads } from "../work/filed-downloads.ts";
+import { collectFacts } from "../work/platform-rows.ts";
+import { updateGradebook } from "./build-gradebook.ts";
+import { assertPointsPossible, assertTeamsUnchanged } from "./check-settings.ts";
 import { formatChange, formatMarksTable } from "./format-marks.ts";
-import { type GradingPolicy, getDeadline, getLatePenalty, isSolutionReleased } from "./policy.ts";
-import { listSubmitters } from "./roster.ts";
-import { GradebookStore } from "./store.ts";
-import { addTestIntake, listHolds } from "./test-class.ts";
+import { addTestDownload, listHolds, repeatTestDownloads } from "./test-class.ts";
 import { listWarnings } from "./warnings.ts";
 
 const first = "01-first-node";
@@ -47,11 +44,13 @@ beforeEach(() => {
     root: projectRoot,
     policy,
     roster,
+    log: { downloads: [] },
+    downloads: [],
     platformFacts: new Map(),
     secret: "",
     chapters: [first, second],
   };
-  addTestIntake(path, [first]);
+  addTestDownload(path, [first], new Date(afterDue(-30)));
 });
 afterEach(() => rmSync(folder.path, { recursive: true }));
 
@@ -63,28 +62,11 @@ function submit(
     submitter = "ada",
     chapter = first,
     suite = "v1",
-    platform = "folder" as SubmissionPlatform,
     stretchPoints = 0,
-    isDraft = false,
-    uploadHash = "a hash",
-    tests = [] as readonly TestReport[],
+    code = undefined as string | undefined,
+    status = undefined as MoodleParticipant["status"],
   } = {},
 ) {
-  const store = new GradebookStore(folder.path);
-  const submittedAt = days === undefined ? undefined : afterDue(days);
-  const candidate: Candidate = {
-    submitter,
-    chapter,
-    submittedAt,
-    files: { "a.ts": "" },
-    origin: { platform, entries: ["a"], ...(uploadHash && { uploadHash }), ...(isDraft && { isDraft }) },
-  };
-  storeIntake(
-    folder,
-    [chapter],
-    { candidates: [candidate], rejections: [], rows: [] },
-    new Date(afterDue(days ?? 1)),
-  );
   const report = {
     part: "01.1",
     title: "",
@@ -92,15 +74,45 @@ function submit(
     maxPoints: 10,
     stretch: false,
     status: "failed",
-    tests,
+    tests: [],
   } as const;
   const part = { report, inputs: { ...sampleInputs, suite }, usedExports: [], codeHash: "" };
   const stretch = { ...part, report: { ...report, part: "01.2", points: stretchPoints, stretch: true } };
-  store.writeResult(store.addSubmission(candidate), { filesHash: "", parts: [part, stretch] });
+  const time = days === undefined ? undefined : new Date(afterDue(days));
+  const upload = {
+    owner: submitter,
+    time,
+    files: { "a.ts": code ?? `${points} ${stretchPoints}` },
+    parts: [part, stretch],
+  };
+  const taken = new Date(afterDue(days ?? 1));
+  if (!status) return addTestDownload(folder.path, [chapter], taken, upload);
+  const moodle = [
+    {
+      id: "1",
+      name: "Ada",
+      login: "ada",
+      email: "",
+      group: "",
+      status,
+      timeMs: time?.getTime(),
+    } as MoodleParticipant,
+  ];
+  addTestDownload(
+    folder.path,
+    [chapter],
+    taken,
+    { ...upload, entry: "Ada_1_assignsubmission_file" },
+    { table: { ...emptyTable, moodle } },
+  );
 }
 
 /** Updates the gradebook `days` after the first deadline. */
-async function update(days = 30) {
+async function update(days = 30, downloadsAgain = true) {
+  if (downloadsAgain) repeatTestDownloads(folder.path, new Date(afterDue(days)));
+  const log = new GradebookStore(folder.path).readLog();
+  const downloads = fileDownloads(log);
+  folder = { ...folder, log, downloads, platformFacts: collectFacts(downloads) };
   const { gradebook, changes } = await updateGradebook(folder, new Date(afterDue(days)));
   const points = gradebook.rows.flatMap(({ marks }) => marks.map((mark) => mark.points));
   return {
@@ -182,10 +194,12 @@ test("no work is pending until the deadline and 0 after it, but rejected work is
   expect((await update(1)).mark?.history.at(-1)).toMatchObject({
     status: "missing",
     points: 0,
-    reasons: ["deadline passed"],
+    reasons: ["no work by the deadline"],
   });
-  const rejections = [{ submitter: "ada", chapter: first, reason: "The archive is damaged." }];
-  storeIntake(folder, [first], { candidates: [], rejections, rows: [] });
+  addTestDownload(folder.path, [first], new Date(afterDue(1)), {
+    owner: "ada",
+    failure: "The archive is damaged.",
+  });
   const { mark, gradebook } = await update();
   expect(mark).toMatchObject({ status: "held", points: undefined });
   expect(listHolds(gradebook)).toEqual([
@@ -193,19 +207,19 @@ test("no work is pending until the deadline and 0 after it, but rejected work is
   ]);
   submit(9, 1);
   expect((await update()).mark?.status, "the damaged one may have been punctual").toBe("held");
-  submit(9, 0, { uploadHash: "another hash" });
-  expect((await update()).mark).toMatchObject({ status: "graded", problems: [] });
+  submit(10, 0);
+  expect((await update()).mark).toMatchObject({ status: "graded", points: 20 });
 });
 
 test("every change keeps the old mark and names its cause, and only its cause", async () => {
   const expectChange = async (change: string) =>
     expect((await update()).changes).toEqual([`ada, assignment 01: ${change}`]);
   await update();
-  submit(5, 2);
+  submit(5, 2, { code: "" });
   await expectChange("0 → 8 (new submission)");
-  submit(10, 2, { suite: "v2" });
+  submit(10, 2, { code: "", suite: "v2" });
   await expectChange("8 → 16 (suite of 01.1 changed)");
-  submit(10, 2, { suite: "v3" });
+  submit(10, 2, { code: "", suite: "v3" });
   expect((await update()).changes).toEqual([]);
   setPolicy({ late: { percentPerDay: 20 } });
   await expectChange("16 → 12 (late policy changed)");
@@ -260,8 +274,8 @@ test("a student who drops leaves the gradebook, and returns with their marks and
   const { gradebook, points } = await update();
   expect([points, listWarnings(gradebook)]).toEqual([[0], []]);
   setRoster("login,name\nbob,B");
-  expect(listHolds((await update()).gradebook)).toEqual([
-    "Assignment 01: bob: The entry a is the work of ada, who is no longer in roster.csv.",
+  expect(listHolds((await update()).gradebook), "bob may be her new login").toEqual([
+    expect.stringMatching(/: bob: The entry ada /),
   ]);
   setRoster("login,name\nADA,A");
   expect((await update(40)).mark?.history).toEqual([
@@ -269,21 +283,16 @@ test("a student who drops leaves the gradebook, and returns with their marks and
   ]);
 });
 
-test("a new deadline asks for another intake if it could change which work was taken", async () => {
-  const warn = async () => {
-    const { gradebook } = await update();
-    return [...listWarnings(gradebook), ...listHolds(gradebook)];
-  };
-  setPolicy({ chapters: { "01": {} } });
+test("undated work that was collected before there was a deadline is held once it may have missed one", async () => {
+  setPolicy({ chapters: { "01": { points: 20 } } });
   submit(9, undefined);
+  const store = new GradebookStore(folder.path);
+  store.writeLog({
+    downloads: store.readLog().downloads.map((download) => ({ ...download, isOnTime: false })),
+  });
+  expect((await update(2, false)).points).toEqual([18]);
   setPolicy({});
-  expect(await warn()).toEqual([expect.stringContaining("there was no deadline when it was read")]);
-  submit(9, 3, { platform: "git" });
-  expect(await warn()).toEqual([]);
-  setPolicy({ extensions: [{ for: "ada", chapter: "01", due: afterDue(2) }] });
-  expect(await warn()).toEqual([expect.stringContaining("another commit may be the last one before it")]);
-  submit(9, 3, { platform: "git" });
-  expect(await warn()).toEqual([]);
+  expect(listHolds((await update(2, false)).gradebook)).toEqual([expect.stringContaining("The time of ada")]);
 });
 
 test("an override above the maximum needs confirmation, and extra credit needs a stretch part", async () => {
@@ -349,11 +358,11 @@ test("a required stretch part must exist, and can't also earn extra credit", asy
 });
 
 test("a draft counts unless the policy ignores drafts, until it is submitted", async () => {
-  submit(9, -1, { isDraft: true });
+  submit(9, -1, { status: "draft" });
   expect((await update()).points).toEqual([18]);
   setPolicy({ drafts: "ignore" });
   expect((await update()).changes).toEqual(["ada, assignment 01: 18 → 0 (drafts no longer count)"]);
-  submit(9, -1);
+  submit(9, -0.5, { status: "submitted" });
   expect((await update()).changes).toEqual(["ada, assignment 01: 0 → 18 (new submission)"]);
 });
 
@@ -388,7 +397,7 @@ test("late days that help equally go to the earlier deadline, and an extension r
     ...withBudget,
     chapters: { "01": { due, points: 20 }, "05": { due: afterDue(-1), points: 20 } },
   });
-  submit(10, 2, { chapter: second });
+  submit(10, 2, { chapter: second, code: "earlier" });
   expect((await update()).points).toEqual([16, 20]);
 });
 
@@ -462,31 +471,4 @@ test("the solution waits for the late days after an extension, and reopening the
     expect.stringContaining("feedback has included the reference solution since"),
     expect.stringContaining("ada, chapter 01: the work that counts was collected after"),
   ]);
-});
-
-test("a submission that is collected again has the latest list of ignored files", () => {
-  const store = new GradebookStore(folder.path);
-  for (const ignored of [[], ["Ignored server (1).ts"], []]) {
-    const origin = { platform: "git", entries: ["a"], ignored } as const;
-    const candidates = [
-      { submitter: "ada", chapter: first, submittedAt: due, files: { "a.ts": "" }, origin },
-    ];
-    storeIntake(folder, [first], { candidates, rejections: [], rows: [] });
-    expect(store.listSubmissions(first, "ada")).toMatchObject([{ origin }]);
-  }
-});
-
-test("undated work from release 2.0 is neither duplicated nor redated, and the doubt is reported", async () => {
-  submit(9, undefined, { uploadHash: "" });
-  setPolicy({ chapters: { "01": { due: afterDue(-2), points: 20 } } });
-  const store = new GradebookStore(folder.path);
-  const old = store.listSubmissions(first, "ada")[0]!;
-  const again = { ...old, files: { "a.ts": "" }, origin: { ...old.origin, uploadHash: "a hash" } };
-  expect(store.addSubmission(again).id).toBe(old.id);
-  const dated = { ...again, submittedAt: afterDue(-1) };
-  storeIntake(folder, [first], { candidates: [dated], rejections: [], rows: [] });
-  store.writeResult(store.addSubmission(dated), store.readResult(old)!);
-  const { gradebook, points } = await update();
-  expect(points).toEqual([18]);
-  expect(listWarnings(gradebook)).toContainEqual(expect.stringContaining("If there was only one upload"));
 });

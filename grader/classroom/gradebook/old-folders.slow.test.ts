@@ -1,19 +1,23 @@
 /* Opens class folders that earlier releases really wrote. old-folders/README.md says what happened in them. */
 
-import { cpSync, mkdirSync, readFileSync } from "node:fs";
+import fs, { cpSync, mkdirSync, readFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
+import { parse } from "csv-parse/sync";
 import { extractSync } from "tar";
-import { afterAll, describe, expect, test } from "vitest";
+import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { listFiles } from "#engine/course/list-files.ts";
 import { removePath } from "#support/move-file.mjs";
 import { gradeClass } from "../grading/batch.ts";
 import type { JobRunner } from "../grading/job.ts";
-import { mergeShards } from "../grading/merge.ts";
+import { mergeResults } from "../grading/merge.ts";
 import { runJob } from "../grading/run-job.ts";
 import { TestClass } from "../grading/test-class.ts";
+import { writeReports } from "../reports/write-reports.ts";
+import { GradebookStore } from "../store/store.ts";
 import { readGradebook, updateGradebook } from "./build-gradebook.ts";
 import { formatChange } from "./format-marks.ts";
-import { GradebookStore } from "./store.ts";
+import { migrateFolder, saveLog } from "./migrate.ts";
 import { listHolds } from "./test-class.ts";
 
 const course = new TestClass({ chapters: { 90: {}, 91: {}, 92: {} } }, "login,name\nada,Ada");
@@ -41,31 +45,35 @@ async function readMarks(): Promise<string[]> {
   );
 }
 
-describe.each(["2.0", "2.1", "2.2.0", "2.2.1"])("a folder from release %s", (release) => {
-  // Those releases kept only the latest table, so they have forgotten the entry without an owner.
-  const dee = release === "2.0" || release === "2.1" ? "dee 0 0" : "dee held 0";
+/** Returns the numbers in the files for Canvas, as "FILE LOGIN POINTS". */
+const readExported = () =>
+  listFiles(path, "reports/canvas").flatMap((file) =>
+    parse(readFileSync(join(path, file)), { from_line: 3 }).flatMap((row) =>
+      row[5] ? `${file} ${row[3]} ${row[5]}` : [],
+    ),
+  );
 
-  test("keeps its files and its marks, apart from those that uncounted work could raise", async () => {
+describe.each(["2.0", "2.1", "2.2.0", "2.2.1", "2.3.0"])("a folder from release %s", (release) => {
+  test("keeps its files and every number that it exported, and its holds can be settled", async () => {
     open(release);
-    const submitted = [...readFiles()].filter(([file]) =>
-      /\/files\/|submission\.json$|^class\/[^/]+$/.test(file),
-    );
+    const submitted = [...readFiles()].filter(([file]) => /\/files\/|submission\.json$|secret/.test(file));
+    const exported = readExported();
     if (release === "2.0") await regrade();
-    expect(await readMarks()).toEqual([
-      "ada 30 15",
-      "bob 27 10",
-      "cy held 15",
-      dee,
-      "eve 30 held",
-      "fay 30 12",
-    ]);
+    const { gradebook, changes } = await updateGradebook(course.folder);
+    writeReports(gradebook);
     expect([...readFiles()]).toEqual(expect.arrayContaining(submitted));
+    // Release 2.0 had another rule for points, and other files.
+    if (release !== "2.0") {
+      expect(exported.length).toBeGreaterThan(12);
+      expect(readExported()).toEqual(expect.arrayContaining(exported));
+      expect(changes).toEqual([]);
+    }
 
-    const { rows } = await readGradebook(course.folder);
-    const setAside = rows.flatMap(({ marks }) =>
-      marks.flatMap(({ holds = [] }) => holds.map(({ name }) => name ?? "")),
+    const policy = JSON.parse(course.read("class/class.json"));
+    const names = gradebook.rows.flatMap(({ marks }) =>
+      marks.flatMap(({ holds = [] }) => holds.map(({ name }) => name)),
     );
-    course.setPolicy({ ...JSON.parse(course.read("class/class.json")), setAside });
+    course.setPolicy({ ...policy, setAside: [...(policy.setAside ?? []), ...names] });
     expect(await readMarks()).toEqual([
       "ada 30 15",
       "bob 27 10",
@@ -80,6 +88,37 @@ describe.each(["2.0", "2.1", "2.2.0", "2.2.1"])("a folder from release %s", (rel
   });
 });
 
+test("a migration that stops at any write ends like one that doesn't, with the Windows-1252 files converted and kept", async () => {
+  const migrate = async () => saveLog(await migrateFolder(course.folder));
+  open("2.3.0");
+  const before = readFiles();
+  await migrate();
+  const migrated = readFiles();
+  for (const name of ["class/roster.csv", "class/class.json"])
+    expect(migrated.get(`${name}.windows-1252`)).toBe(before.get(name));
+  expect(course.read("class/roster.csv") + course.read("class/class.json")).toMatch(/Dée.*Zoë/s);
+
+  const { renameSync } = fs;
+  let writesLeft = 0;
+  const rename = vi.spyOn(fs, "renameSync").mockImplementation((from, to) => {
+    if (writesLeft-- === 0) throw new Error("stopped");
+    renameSync(from, to);
+  });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    rename.mockRestore();
+    syncBuiltinESMExports();
+  });
+  let limit = 0;
+  do {
+    open("2.3.0");
+    writesLeft = limit++;
+    await migrate().catch(migrate);
+    expect(readFiles()).toEqual(migrated);
+  } while (writesLeft < 0);
+  expect(limit).toBeGreaterThan(4);
+});
+
 test("the first changes to a folder from 2.1 are measured against the files that it last exported", async () => {
   open("2.1");
   course.write(
@@ -91,19 +130,11 @@ test("the first changes to a folder from 2.1 are measured against the files that
   ).toEqual(["bob, assignment 90+91: 27 → 24", "bob, total: 79.33 → 75.33"]);
 });
 
-test("an intake of 2.1 can be taken back, and work that an interrupted one stored isn't taken for that release's", async () => {
-  open("2.1");
-  const store = new GradebookStore(path);
-  const origin = { platform: "folder", entries: ["dee"] } as const;
-  store.addSubmission({
-    submitter: "dee",
-    chapter: "92-counter",
-    files: { "add.ts": "" },
-    submittedAt: undefined,
-    origin,
-  });
-  store.takeBackIntake(1, new Date());
-  expect((await readMarks()).slice(0, 4)).toEqual(["ada 0 15", "bob 0 10", "cy held 15", "dee 0 0"]);
+test.each(["2.1", "2.3.0"])("a download that release %s graded can be taken back", async (release) => {
+  open(release);
+  await course.run("class undo 1 --class=class");
+  expect(new GradebookStore(path).readLog().downloads[0]?.takenBackAt).toBeDefined();
+  expect((await readMarks())[0]).toMatch(/^ada (0|held) 15$/);
 });
 
 describe("the results of release 2.0, which had another rule for points,", () => {
@@ -123,7 +154,7 @@ describe("the results of release 2.0, which had another rule for points,", () =>
     const shard = { ...course.folder, path: join(course.path, "shard") };
     cpSync(path, shard.path, { recursive: true });
     await regrade(shard, ({ name }) => name !== "bob");
-    await mergeShards(course.folder, [shard.path]);
+    await mergeResults(course.folder, [shard.path]);
     await expect(readMarks()).rejects.toThrow("until you regrade");
 
     await regrade(
@@ -131,7 +162,7 @@ describe("the results of release 2.0, which had another rule for points,", () =>
       ({ name }) => name === "bob",
       async (_, save) => save({ problem: "It crashed." }),
     );
-    await mergeShards(course.folder, [shard.path]);
+    await mergeResults(course.folder, [shard.path]);
     expect(listHolds(await readGradebook(course.folder))).toContainEqual(
       expect.stringMatching(/: bob: .*It crashed/),
     );
@@ -144,7 +175,7 @@ test.each(["grade --class=class", "undo 1 --class=class", "merge class --class=c
   "class %s refuses a folder from a later release, and leaves it untouched",
   async (args) => {
     open("2.2.1");
-    course.write("class/gradebook/format.json", '{ "version": 3 }');
+    course.write("class/gradebook/format.json", '{ "version": 4 }');
     course.write("class/class.json", '{ "aFieldOfThatRelease": true }');
     const before = readFiles();
     const { status, output } = await course.run(`class ${args}`);

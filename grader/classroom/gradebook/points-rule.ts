@@ -4,9 +4,10 @@ import { formatCommand } from "#engine/course/format-command.ts";
 import { joinWords } from "#lib/text";
 import { displayPath } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
-import type { ClassFolder } from "./class-folder.ts";
-import { listSubmitters } from "./roster.ts";
-import { GradebookStore } from "./store.ts";
+import { getChapterSlug } from "../settings/columns.ts";
+import { GradebookStore } from "../store/store.ts";
+import type { ClassFolder } from "../work/class-folder.ts";
+import { collectClassWork } from "../work/class-work.ts";
 
 /**
  * Stops a command that would publish marks without the results from release 2.0, which the store treats as absent.
@@ -14,16 +15,16 @@ import { GradebookStore } from "./store.ts";
  * @param regraded The slugs of the chapters that the command is about to regrade for the whole class.
  * @throws UsageError that gives the command for the regrade.
  */
-export function assertCurrentPoints(
-  { path, roster, chapters }: ClassFolder,
-  regraded: readonly string[] = [],
-): void {
+export function assertCurrentPoints(folder: ClassFolder, regraded: readonly string[] = []): void {
+  const { path, downloads } = folder;
+  if (!downloads.some(({ isMigrated }) => isMigrated)) return;
   const store = new GradebookStore(path);
-  const old = chapters.filter((chapter) =>
-    listSubmitters(roster, chapter).some(({ name }) =>
-      store.listSubmissions(chapter, name).some((submission) => store.hasOldResult(submission)),
-    ),
+  const columns = [...collectClassWork(folder)].filter(([, all]) =>
+    all
+      .values()
+      .some(({ work }) => work.submissions.some(({ version }) => version && store.hasOldResult(version))),
   );
+  const old = [...new Set(columns.map(([column]) => getChapterSlug(column)))];
   if (old.every((chapter) => regraded.includes(chapter))) return;
   const numbers = joinWords(old.map((slug) => slug.slice(0, 2)));
   throw new UsageError(

@@ -9,11 +9,11 @@ import { gradeClass } from "../grading/batch.ts";
 import type { JobRunner } from "../grading/job.ts";
 import { TestClass } from "../grading/test-class.ts";
 import { samplePart } from "../reports/sample-gradebook.ts";
-import { storeIntake, updateGradebook } from "./build-gradebook.ts";
-import { hashJson } from "./hash.ts";
-import type { GradingPolicy } from "./policy.ts";
-import { storeFolder } from "./store.ts";
-import { listWarnings } from "./warnings.ts";
+import type { GradingPolicy } from "../settings/policy.ts";
+import { emptyTable } from "../store/download.ts";
+import { hashJson } from "../store/hash.ts";
+import { updateGradebook } from "./build-gradebook.ts";
+import { addTestDownload } from "./test-class.ts";
 
 const day = (number: number) => new Date(Date.parse("2027-02-14T12:00:00Z") + number * 86_400_000);
 const at = (number: number) => day(number).toISOString().replace(".000", "");
@@ -28,6 +28,8 @@ type Column = (typeof columns)[number];
 const chapters = Object.fromEntries(
   columns.map(({ key, part, dueDay }) => [key, { due: at(dueDay), parts: [part], points: 10 }]),
 );
+const listColumns = (week: number) =>
+  columns.flatMap((column) => (column.week === week ? `${column.key}-counter` : []));
 const course = new TestClass({ chapters }, "login,name\nada,Ada");
 afterAll(() => course.close());
 
@@ -76,8 +78,6 @@ const isSameUpload = (a: Collection, b: Collection) =>
 
 class Term {
   readonly collections: Collection[] = [];
-  /** Release 2.0 didn't. */
-  hashesUploads = true;
   readonly setAside: string[] = [];
   readonly #extraDays = new Map<string, number>();
   readonly #policy: GradingPolicy;
@@ -89,12 +89,14 @@ class Term {
   constructor(graceDays: number, maxAttempts: number | undefined) {
     const late = { percentPerDay: 10, maxDays: 5, graceDays };
     this.#policy = { chapters, late, ...(maxAttempts && { maxAttempts }) };
-    rmSync(join(course.path, "class", storeFolder), { recursive: true, force: true });
-    storeIntake(
-      this.#readFolder(),
-      columns.map(({ key }) => `${key}-counter`),
-      { candidates: [], rejections: [], rows: [] },
-    );
+    rmSync(join(course.path, "class", "gradebook"), { recursive: true, force: true });
+    // A table that lists Ada shows that nothing of hers is still to come.
+    const table = {
+      ...emptyTable,
+      canvas: [{ userId: "ada", fileIds: [], timeMs: undefined, due: undefined, isExcused: false }],
+    };
+    for (const week of [0, 1])
+      addTestDownload(join(course.path, "class"), listColumns(week), day(99), undefined, { table });
   }
 
   #readFolder(runs = this.#runs) {
@@ -112,26 +114,17 @@ class Term {
   #collect(collection: Collection): void {
     const { week, scores, statedDay } = collection;
     this.collections.push({ ...collection, collectedDay: this.#today });
-    const keys = columns.filter((column) => column.week === week).map(({ key }) => key);
-    const candidates = keys.map((key) => ({
-      submitter: "ada",
-      chapter: `${key.slice(0, 2)}-counter`,
-      files: {
-        "add.ts": JSON.stringify(Object.entries(scores).filter(([part]) => part.startsWith(key.slice(0, 2)))),
-      },
-      submittedAt: statedDay === undefined ? undefined : at(statedDay),
-      origin: {
-        platform: "folder" as const,
-        entries: ["ada.zip"],
-        ...(this.hashesUploads && { uploadHash: hashJson(scores) }),
-      },
-    }));
-    const now = new Date(day(this.#today).getTime() + ++this.#commands);
-    storeIntake(
-      this.#readFolder(),
-      keys.map((key) => `${key}-counter`),
-      { candidates, rejections: [], rows: [] },
-      now,
+    const files = (chapter: string) => ({
+      "add.ts": JSON.stringify(
+        Object.entries(scores).filter(([part]) => part.startsWith(chapter.slice(0, 2))),
+      ),
+    });
+    const upload = { owner: "ada", time: statedDay === undefined ? undefined : day(statedDay), files };
+    addTestDownload(
+      join(course.path, "class"),
+      listColumns(week),
+      new Date(day(this.#today).getTime() + ++this.#commands),
+      upload,
     );
   }
 
@@ -182,7 +175,8 @@ class Term {
     const own = columns.find((other) => other.week === week && other.key.startsWith(column.key.slice(0, 2)));
     if (!own) return Infinity;
     if (statedDay !== undefined) return Math.max(0, statedDay - dueDay);
-    return !this.isDated(collection) && Math.min(collectedDay, this.#getDueDay(own)) <= dueDay ? 0 : Infinity;
+    const met = columns.filter((other) => other.week === week).map(this.#getDueDay);
+    return !this.isDated(collection) && Math.min(collectedDay, ...met) <= dueDay ? 0 : Infinity;
   }
 
   /** Computes the marks as the guides describe them, given the free late days that each week gets. */
@@ -200,7 +194,7 @@ class Term {
 
 const total = (marks: readonly number[]) =>
   marks.reduce((sum, points) => sum + Math.round(points * 100), 0) / 100;
-const listRecords = () => listFiles(course.path, "class").filter((path) => path.includes("/submissions/"));
+const listRecords = () => listFiles(course.path, "class").filter((path) => /\/(work|sources)\//.test(path));
 
 async function checkHistory(history: TermEvent[], graceDays: number, maxAttempts: number | undefined) {
   const term = new Term(graceDays, maxAttempts);
@@ -211,8 +205,8 @@ async function checkHistory(history: TermEvent[], graceDays: number, maxAttempts
     const { points, changes, gradebook } = await term.play(event);
     const isRegraded = event.type === "regrade" && !event.fails;
     const isRedated = undated.some((one) => term.isDated(one));
-    // An extension of one installment can leave it unknown whether its undated work met the other's deadline.
-    const isInDoubt = event.type === "extend" && event.column.key !== "91" && undated.length > 0;
+    // An extension can leave it unknown whether undated work met another deadline.
+    const isInDoubt = event.type === "extend" && undated.length > 0;
     if (!isRegraded && !isRedated && !isInDoubt)
       expect(total(points), "resubmissions and extensions lower no total").toBeGreaterThanOrEqual(
         total(before),
@@ -270,27 +264,6 @@ test.each<[string, TermEvent[]]>([
   ["an extension passes the next deadline", [upload(4, false), extend]],
   ["such an extension leaves undated work in doubt", [wait, wait, upload(4, false), extend]],
 ])("the rules hold when %s", (_, history) => checkHistory(history, 0, undefined));
-
-/** Plays events, and returns the mark for chapter 91 and the warnings about its times. */
-async function playAll(term: Term, ...history: TermEvent[]) {
-  for (const event of history) await term.play(event);
-  const { points, gradebook } = await term.play({ type: "wait", days: 0 });
-  return [points[0], ...listWarnings(gradebook).filter((text) => /chapter 91.*--times/i.test(text))];
-}
-
-test("if --on-time lifts a penalty from release 2.0, a warning says how to restore it", async () => {
-  const term = new Term(0, undefined);
-  term.hashesUploads = false;
-  expect(await playAll(term, wait, upload(4, true))).toEqual([7]);
-  term.hashesUploads = true;
-  expect(await playAll(term, upload(4, false))).toEqual([10, expect.stringContaining("restore the penalty")]);
-  const records = listRecords();
-  expect((await playAll(term, upload(4, true)))[0]).toBe(7);
-  // A shard may still have the record without its hash.
-  term.hashesUploads = false;
-  expect((await playAll(term, upload(4, true)))[0]).toBe(7);
-  expect(listRecords()).toEqual(records);
-});
 
 /** Plays events, and returns the marks that would be exported for chapter 91 and for the second installment of 92. */
 async function exportAfter(term: Term, ...history: TermEvent[]) {

@@ -3,9 +3,11 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
 import { createTestFolder, writeFiles } from "#support/test-folder.ts";
-import { initClassFolder, readClassFolder } from "./class-folder.ts";
+import { initClassFolder } from "../settings/class-files.ts";
+import { readClassFolder } from "../work/class-folder.ts";
+import { updateGradebook } from "./build-gradebook.ts";
 import { assertSameTerm, recordTerm } from "./term.ts";
-import { addTestIntake, first } from "./test-class.ts";
+import { addTestDownload, first } from "./test-class.ts";
 
 const scratch = createTestFolder();
 
@@ -34,12 +36,11 @@ test("a secret that is copied to a later term is refused, but a deadline may sli
   );
 });
 
-test("a gradebook from an earlier term is refused even if its secret has no note, until the instructor adds one", () => {
+test("a gradebook from an earlier term is refused even if its secret has no note, until the instructor adds one", async () => {
   const { path } = openClass("reused", "2026-09-06");
-  const receipts = {
-    [first]: { due: "2026-09-06T23:59:00Z", submissionIds: [], rejections: [{ reason: "It is empty." }] },
-  };
-  addTestIntake(path, [first], { uploads: [{ submitter: "ada", receipts }] });
+  writeFiles(path, { "roster.csv": "login,name\nada,Ada" });
+  addTestDownload(path, [first], new Date("2026-09-07"));
+  await updateGradebook(readClassFolder(path, projectRoot));
   const reused = openClass("reused", "2027-01-17");
   expect(() => assertSameTerm(reused)).toThrow(
     /gradebook seems to come from an earlier term.*"# First deadline: 2027-01-17"/s,

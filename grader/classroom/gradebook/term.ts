@@ -8,9 +8,11 @@ import { join } from "node:path";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { type ClassFolder, classFiles } from "./class-folder.ts";
-import { listChapterColumns } from "./columns.ts";
-import { GradebookStore } from "./store.ts";
+import { classFiles } from "../settings/class-files.ts";
+import { listChapterColumns } from "../settings/columns.ts";
+import { GradebookStore } from "../store/store.ts";
+import type { ClassFolder } from "../work/class-folder.ts";
+import type { HistoryEntry } from "./history.ts";
 
 /** A first deadline may slip by this many days. Even consecutive summer sessions start further apart. */
 const maxSlipDays = 35;
@@ -27,12 +29,13 @@ function findFirstDate(times: readonly (string | undefined)[]): string | undefin
 const findFirstDeadline = ({ policy }: ClassFolder) =>
   findFirstDate(Object.values(policy.chapters).map(({ due }) => due));
 
-/** Returns the first deadline under which work was collected, which dates a folder whose secret has no note. */
+/** Returns the first deadline under which a mark was recorded, which dates a folder whose secret has no note. */
 function findFirstCollection({ path, policy, chapters }: ClassFolder): string | undefined {
   const store = new GradebookStore(path);
-  const columns = listChapterColumns(policy, chapters);
-  const uploads = store.listIntakes().flatMap((intake) => intake.uploads);
-  return findFirstDate(uploads.flatMap(({ receipts }) => columns.map((column) => receipts[column]?.due)));
+  const entries = listChapterColumns(policy, chapters).flatMap((column) =>
+    store.readHistory<HistoryEntry>(column),
+  );
+  return findFirstDate(entries.map(({ basis }) => basis.due));
 }
 
 /** @throws UsageError if the secret or the gradebook was used for deadlines that were much earlier. */

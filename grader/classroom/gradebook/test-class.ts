@@ -5,14 +5,22 @@ import { join } from "node:path";
 import { parse } from "csv-parse/sync";
 import { projectRoot } from "#engine/course/paths.ts";
 import { writeFiles } from "#support/test-folder.ts";
-import type { Candidate } from "../intake/types.ts";
 import { sampleInputs, samplePart, sampleSecret } from "../reports/sample-gradebook.ts";
+import { getChapterSlug } from "../settings/columns.ts";
+import {
+  type DownloadContents,
+  emptyTable,
+  type StoredUpload,
+  type SubmittedFiles,
+} from "../store/download.ts";
+import { addDownload } from "../store/download-log.ts";
+import { hashJson, identifyFiles, mapFiles } from "../store/hash.ts";
+import type { StoredResult } from "../store/results.ts";
+import { GradebookStore } from "../store/store.ts";
+import { readClassFolder } from "../work/class-folder.ts";
 import { updateGradebook } from "./build-gradebook.ts";
-import { readClassFolder } from "./class-folder.ts";
-import { describeHolds } from "./evidence/format-holds.ts";
+import { describeHolds } from "./format-holds.ts";
 import type { Gradebook } from "./gradebook.ts";
-import type { NewIntake } from "./intake-record.ts";
-import { GradebookStore } from "./store.ts";
 
 /** The deadline of both chapters. */
 export const due = "2027-02-01T23:59:00Z";
@@ -34,14 +42,93 @@ export const policy = {
   },
 };
 
-/** Records an intake in a class's folder, which needn't have its settings yet. By default, it found nothing. */
-export function addTestIntake(
+/** What someone hands in on the tests' platform. */
+export interface TestUpload {
+  readonly owner: string;
+  /** The name of its entry in a download, which is the owner's by default. */
+  readonly entry?: string | undefined;
+  readonly time?: Date | undefined;
+  /** Its work on the chapter of each column, and the parts of that work's result. */
+  readonly files?: SubmittedFiles | ((chapter: string) => SubmittedFiles);
+  readonly parts?: StoredResult["parts"];
+  /** The reason why it can't be read. */
+  readonly failure?: string;
+  /** Whether it is a commit in a checkout. */
+  readonly isCommit?: boolean;
+}
+
+/** Stores an upload's files and results, and returns its record. */
+function storeUpload(store: GradebookStore, columns: readonly string[], upload: TestUpload): StoredUpload {
+  const { owner, entry = owner, time, files, parts, failure, isCommit } = upload;
+  const timeMs = time?.getTime() ?? 0;
+  const blobs: string[] = [];
+  const versions: { [folder: string]: SubmittedFiles<number> } = {};
+  const works = (files ? columns : []).map(getChapterSlug).map((chapter) => {
+    const texts = typeof files === "function" ? files(chapter) : (files ?? {});
+    const identity = identifyFiles(mapFiles(texts, (text) => Buffer.from(text)));
+    versions[identity.folder] = mapFiles(
+      texts,
+      (text) => blobs.push(Buffer.from(text).toString("latin1")) - 1,
+    );
+    return { ...identity, chapter, entries: [0], ...(isCommit && { commit: identity.code, timeMs }) };
+  });
+  store.writePack({ blobs, versions });
+  const sources = hashJson({ blobs, versions });
+  if (parts) for (const work of works) store.writeResult({ ...work, sources }, { filesHash: "", parts });
+  return {
+    entries: [entry],
+    kind: isCommit ? "checkout" : entry.endsWith(".zip") ? "file" : "folder",
+    hash: hashJson([blobs, failure]),
+    textHash: sources,
+    sources,
+    works,
+    notes: failure ? [{ entry: 0, text: failure, isFailure: true }] : [],
+    ...(isCommit && { checkout: { fetchedMs: Number.MAX_SAFE_INTEGER, newestMs: timeMs, hasPushes: false } }),
+  };
+}
+
+/**
+ * Stores a download of an assignment in a class's folder, which needn't have its settings yet. Like a platform's, it has the new upload,
+ * and everyone else's latest. It was taken and graded at `time`, with `--on-time` and a file of times.
+ */
+export function addTestDownload(
   path: string,
   columns: readonly string[],
-  fields: Partial<NewIntake> = {},
+  time: Date,
+  upload?: TestUpload,
+  fields: Partial<DownloadContents> = {},
 ): void {
-  const empty = { time: afterDue(-30).toISOString(), source: "", uploads: [], rows: [], platformFacts: {} };
-  new GradebookStore(path).addIntake({ ...empty, columns, ...fields });
+  const store = new GradebookStore(path);
+  const log = store.readLog();
+  const last = log.downloads.findLast(({ assignments }) => String(assignments) === String(columns));
+  const { owner = "", entry = owner, isCommit } = upload ?? {};
+  const isReplaced = (name = "") => name.split("_")[0] === entry.split("_")[0];
+  const record = upload?.time && !isCommit ? [{ login: owner, timeMs: upload.time.getTime() }] : [];
+  const records = [...(last?.table.records.filter(({ login }) => login !== owner) ?? []), ...record];
+  const contents = {
+    assignments: [columns],
+    columnCount: columns.length,
+    uploads: [
+      ...(last?.uploads.filter(({ entries }) => !isReplaced(entries[0])) ?? []),
+      ...(upload ? [storeUpload(store, columns, upload)] : []),
+    ],
+    skipped: [],
+    table: { ...emptyTable, ...last?.table, records, modifiedMs: time.getTime() },
+    modifiedMs: time.getTime(),
+    isOnTime: true,
+    form: "folder" as const,
+    ...fields,
+  };
+  store.writeLog(addDownload(log, contents, "download", time));
+}
+
+/** Downloads every assignment again that has been downloaded before, which shows who has handed in nothing. */
+export function repeatTestDownloads(path: string, time: Date): void {
+  const { downloads } = new GradebookStore(path).readLog();
+  for (const { assignments, columnCount } of new Map(
+    downloads.map((one) => [String(one.assignments), one]),
+  ).values())
+    addTestDownload(path, assignments.flat(), time, undefined, { assignments, columnCount });
 }
 
 /** Returns a line for each cause of held marks, such as "Assignment 01: ada: A submission is waiting to be graded." */
@@ -58,21 +145,15 @@ export function openTestClass(path: string) {
     points: number,
     days: number,
     collectedDays = days,
-    origin: Candidate["origin"] = { platform: "folder", entries: [submitter] },
+    entry = submitter,
   ): void {
-    const submittedAt = afterDue(days).toISOString();
-    const candidate = { submitter, chapter, origin, submittedAt, files: { "a.ts": `${points}` } };
-    const store = new GradebookStore(path);
-    const stored = store.addSubmission(candidate);
     const report = { ...samplePart("01.1", [""]), points };
-    store.writeResult(stored, {
-      filesHash: "",
+    addTestDownload(path, [chapter], afterDue(collectedDays), {
+      owner: submitter,
+      entry,
+      time: afterDue(days),
+      files: { "a.ts": `${points}` },
       parts: [{ report, inputs: sampleInputs, usedExports: [], codeHash: "" }],
-    });
-    const receipts = { [chapter]: { due, submissionIds: [stored.id], rejections: [] } };
-    addTestIntake(path, [chapter], {
-      time: afterDue(collectedDays).toISOString(),
-      uploads: [{ submitter, receipts }],
     });
   }
 
@@ -88,6 +169,7 @@ export function openTestClass(path: string) {
       "scores.csv": scores,
       "secret.txt": sampleSecret,
     });
+    repeatTestDownloads(path, afterDue(30));
     return await updateGradebook(readClassFolder(path, projectRoot), afterDue(30));
   }
 

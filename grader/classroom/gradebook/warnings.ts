@@ -1,27 +1,25 @@
 /* Finds what an instructor should look at. Nothing here affects a mark. */
 
 import { joinWords, pluralize } from "#lib/text";
-import { type ClassFolder, classFiles } from "./class-folder.ts";
+import { classFiles } from "../settings/class-files.ts";
+import { getColumnKey } from "../settings/columns.ts";
+import { isExcusedFrom } from "../settings/policy.ts";
+import { GradebookStore } from "../store/store.ts";
+import { listArrivals } from "../work/arrivals.ts";
+import type { ClassFolder } from "../work/class-folder.ts";
+import { collectClassWork } from "../work/class-work.ts";
+import { describeStray, listStrays } from "../work/owner-doubts.ts";
 import { listColumnWarnings } from "./column-warnings.ts";
-import { getColumnKey } from "./columns.ts";
-import { listUncountedEntries } from "./evidence/entries.ts";
-import { suggestSettingAside } from "./evidence/format-holds.ts";
-import type { ColumnMark, Gradebook, GradebookRow } from "./gradebook.ts";
-import { hashFiles } from "./hash.ts";
-import { isSetAside } from "./marking/holds.ts";
-import { isExcusedFrom } from "./policy.ts";
-import { GradebookStore, mayGiveTimeOf } from "./store.ts";
+import { listSteps } from "./format-holds.ts";
+import type { Gradebook, GradebookRow } from "./gradebook.ts";
 
 /** Lists what may need attention, although it holds no mark: the policy's effects, and disagreements with the platform. */
 export function listWarnings(gradebook: Gradebook): string[] {
   const { folder, rows } = gradebook;
-  const store = new GradebookStore(folder.path);
   return [
-    ...listIdleStrays(gradebook, store),
-    ...new Set(rows.flatMap(({ marks }) => marks.flatMap((mark) => checkDeadlineAtIntake(store, mark)))),
-    ...new Set(rows.flatMap(({ marks }) => marks.flatMap((mark) => listIncidents(store, mark)))),
+    ...listIdleStrays(gradebook),
+    ...new Set(listIncidents(folder)),
     ...new Set(rows.flatMap((row) => [...listUncountedWork(folder, row)])),
-    ...new Set(rows.flatMap(({ marks }) => marks.flatMap(checkUnhashedUpload))),
     ...listColumnWarnings(gradebook),
     ...checkSharedDeadlines(gradebook),
     ...checkTimeZone(folder),
@@ -29,21 +27,14 @@ export function listWarnings(gradebook: Gradebook): string[] {
 }
 
 /** Names the entries without an owner that hold no mark. One may still be the work of a student whom the roster lacks. */
-function listIdleStrays(
-  { folder, assignments, columns, rows, time }: Gradebook,
-  store: GradebookStore,
-): string[] {
-  const source = { ...folder, store, assignments, now: new Date(time) };
+function listIdleStrays({ folder, rows }: Gradebook): string[] {
   const holding = new Set(
     rows.flatMap(({ marks }) => marks.flatMap(({ holds = [] }) => holds.map(({ name }) => name))),
   );
-  const strays = columns
-    .flatMap(({ slug }) => listUncountedEntries(source, slug))
-    .filter((stray) => stray.isUnowned && !holding.has(stray.name) && !isSetAside(folder.policy, stray));
-  const byName = new Map(
-    strays.map(({ name = "", cause, step }) => [name, `${cause} ${step} ${suggestSettingAside(name)}`]),
-  );
-  return [...byName.values()];
+  const strays = listStrays(listArrivals(folder).filter(({ download }) => !download.isMigrated))
+    .map(describeStray)
+    .filter(({ name }) => !holding.has(name) && !folder.policy.setAside?.includes(name));
+  return [...new Map(strays.map((one) => [one.name, [one.cause, ...listSteps(one)].join(" ")])).values()];
 }
 
 /** Names the work that a student did, but that the policy leaves out of their total. */
@@ -84,52 +75,12 @@ function checkTimeZone({ policy: { timeZone, chapters } }: ClassFolder): string[
 }
 
 /** Returns a warning for each time that the machine interrupted the grading of a submitter's work. */
-function listIncidents(store: GradebookStore, { column, submitter }: ColumnMark): string[] {
-  const subject = `${submitter.name}, chapter ${getColumnKey(column)}`;
-  return store
-    .listSubmissions(column, submitter.name)
-    .flatMap((submission) => store.readResult(submission)?.incidents ?? [])
-    .map((incident) => `${subject}: ${incident} Its work was repeated, so the mark isn't affected.`);
-}
-
-/** Returns a warning if a late time may belong to punctual work, but release 2.0 recorded one of the two without a hash. */
-function checkUnhashedUpload({
-  column,
-  submitter,
-  submission,
-  otherSubmissions,
-  override,
-}: ColumnMark): string[] {
-  if (!submission || override) return [];
-  const hasLateTwin = otherSubmissions.some(
-    (other) =>
-      other.daysLate > 0 &&
-      !(other.origin.uploadHash && submission.origin.uploadHash) &&
-      mayGiveTimeOf(other, submission) &&
-      hashFiles(other.readFiles()) === hashFiles(submission.readFiles()),
-  );
-  if (!hasLateTwin) return [];
-  const subject = `${submitter.name}, chapter ${getColumnKey(column)}`;
-  if (submission.origin.uploadHash)
-    return [
-      `${subject}: work without a time counts as punctual, but release 2.0 recorded the same code as late. ` +
-        "To restore the penalty, pass that export again with its --times.",
-    ];
-  return [
-    `${subject}: a late upload has the same code as one that release 2.0 ` +
-      "took as punctual, which still counts. If there was only one upload, set the mark with an override.",
-  ];
-}
-
-/** Returns a warning if a submitter's deadline was set after their work was taken without a time. */
-function checkDeadlineAtIntake(store: GradebookStore, mark: ColumnMark): string[] {
-  const { column, submitter, due, submission } = mark;
-  const receipt = store.readReceipt(column, submitter.name);
-  if (!submission || !receipt || receipt.due === due) return [];
-  const subject = `${submitter.name}, chapter ${getColumnKey(column)}`;
-  if (receipt.due === undefined && submission.submittedAt === undefined)
-    return [
-      `${subject}: the work has no time, because there was no deadline when it was read. Grade the export again.`,
-    ];
-  return [];
+function* listIncidents(folder: ClassFolder): Generator<string> {
+  const store = new GradebookStore(folder.path);
+  for (const [column, all] of collectClassWork(folder))
+    for (const { work } of all.values())
+      for (const incident of work.submissions.flatMap(
+        ({ version }) => (version && store.readResult(version)?.incidents) ?? [],
+      ))
+        yield `${work.submitter.name}, chapter ${getColumnKey(column)}: ${incident} Its work was repeated, so the mark isn't affected.`;
 }

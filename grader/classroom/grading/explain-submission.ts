@@ -9,24 +9,10 @@ import type { Grader } from "#engine/runner/grader.ts";
 import { listReplacedLayers, listReplayArguments } from "#engine/runner/layer-findings.ts";
 import type { PartVerdict, TestVerdict } from "#engine/runner/score.ts";
 import { deriveBaseSeed, type SeedKey } from "#engine/runner/seed-key.ts";
-import type { Suspect } from "#engine/runner/worker/journal.ts";
 import { displayPath } from "#support/files.ts";
 import { viewerLimits } from "#viewer/serialize.ts";
 import { renderViewerPage } from "#viewer/viewer-files.ts";
-
-/** What a student is told about one failed test. Every string but `viewerHtml` is plain text, and may be hostile. */
-export interface FailureExplanation extends Omit<FailureReport, "calls" | "recording" | "viewerData"> {
-  /** The test's short name, such as "05.2/test3-kqz". */
-  readonly id: string;
-  /** The test's title. */
-  readonly test: string;
-  /** Up to three places to look, best first. */
-  readonly suspects?: readonly Suspect[];
-  /** The command that reproduces the failure in a handout. It reveals no other run. */
-  readonly replayCommand: string;
-  /** The trace viewer, as a self-contained page. It is absent if there is no trace, or if it involves no node. */
-  readonly viewerHtml?: string;
-}
+import type { FailureExplanation } from "../store/results.ts";
 
 /** The options of {@link explainSubmission}. */
 export interface ExplainSubmissionOptions {

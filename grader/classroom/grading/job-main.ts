@@ -15,8 +15,8 @@ import { WorkerPool } from "#engine/runner/worker-pool.ts";
 import { createSession } from "#engine/session/process-workers.ts";
 import { describeFileProblem } from "#support/file-problem.mjs";
 import { isFullDisk } from "#support/full-disk.mjs";
-import { hashFiles, hashJson } from "../gradebook/hash.ts";
-import type { StoredExplanation } from "../gradebook/store.ts";
+import { hashFiles, hashJson } from "../store/hash.ts";
+import type { StoredExplanation } from "../store/results.ts";
 import type { GradingJob, JobOutcome, PartOutcome } from "./job.ts";
 import { explainWithPractice } from "./practice-runs.ts";
 

@@ -1,6 +1,7 @@
 /* The unit of grading. Jobs and outcomes are plain data, so that they can cross a process boundary or a queue. */
 import type { SeedKey } from "#engine/runner/seed-key.ts";
-import type { PartExplanations, StoredPart, SubmittedFiles } from "../gradebook/store.ts";
+import type { SubmittedFiles } from "../store/download.ts";
+import type { PartExplanations, StoredPart } from "../store/results.ts";
 
 /** A request to grade some parts of one submission. */
 export interface GradingJob {

@@ -2,9 +2,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { checkSandboxSupport, createSandboxCommand } from "#engine/runner/sandbox/launch.ts";
-import { readGradebook, storeIntake } from "../gradebook/build-gradebook.ts";
+import { readGradebook } from "../gradebook/build-gradebook.ts";
 import { listProblems } from "../gradebook/format-marks.ts";
-import { listHolds } from "../gradebook/test-class.ts";
+import { addTestDownload, listHolds } from "../gradebook/test-class.ts";
 import { listWarnings } from "../gradebook/warnings.ts";
 import { gradeClass } from "./batch.ts";
 import { runJob } from "./run-job.ts";
@@ -48,10 +48,8 @@ async function createClass(fault: string, count: number) {
     .read(suite)
     .replace("assertEqual(impl.add(1, 2)", (call) => `execSync(${JSON.stringify(script)}); ${call}`);
   course.write(suite, `import { execSync } from "node:child_process";\n${source}`);
+  addTestDownload(course.folder.path, [chapter], new Date(0), { owner: "ada", files: sampleWork.add });
   const { folder, root } = course;
-  const origin = { platform: "folder", entries: ["upload"] } as const;
-  const candidate = { submitter: "ada", chapter, files: sampleWork.add, submittedAt: undefined, origin };
-  storeIntake(folder, [chapter], { candidates: [candidate], rejections: [], rows: [] });
   const sandbox = await createSandboxCommand();
   return async () => {
     await gradeClass(folder, {

@@ -15,7 +15,7 @@ import { blameLayers } from "#engine/session/blame-layers.ts";
 import { createLayerExperiments } from "#engine/session/layer-experiments.ts";
 import { createProcessWorkers, type ProcessWorkerOptions } from "#engine/session/process-workers.ts";
 import type { LayerExperiments } from "#engine/session/substitute-layers.ts";
-import type { StoredExplanation } from "../gradebook/store.ts";
+import type { StoredExplanation } from "../store/results.ts";
 import { explainSubmission } from "./explain-submission.ts";
 import type { GradingJob } from "./job.ts";
 

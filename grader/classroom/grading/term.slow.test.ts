@@ -5,7 +5,7 @@ import { describeMissingGroup } from "#engine/course/optional-packages.ts";
 import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
 import { runProcessSync } from "#support/subprocess.ts";
 import { readGradebook } from "../gradebook/build-gradebook.ts";
-import { runKillDrill, runQueueDrill } from "./crash-drill.ts";
+import { runKillDrill, runQueueDrill } from "../gradebook/crash-drill.ts";
 import { sampleWork, TestClass } from "./test-class.ts";
 
 const sandboxProblem = checkSandboxSupport();

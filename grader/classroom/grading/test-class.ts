@@ -4,8 +4,9 @@ import { dirname, join, relative } from "node:path";
 import { folders, projectRoot } from "#engine/course/paths.ts";
 import { removePath } from "#support/move-file.mjs";
 import { Subprocess } from "#support/subprocess.ts";
-import { type ClassFolder, initClassFolder, readClassFolder } from "../gradebook/class-folder.ts";
-import type { GradingPolicy } from "../gradebook/policy.ts";
+import { initClassFolder } from "../settings/class-files.ts";
+import type { GradingPolicy } from "../settings/policy.ts";
+import { type ClassFolder, readClassFolder } from "../work/class-folder.ts";
 
 const fixture = join(projectRoot, "grader/engine/runner/fixture");
 const readSolution = (file: string) => readFileSync(join(fixture, "solutions/90-counter", file), "utf8");

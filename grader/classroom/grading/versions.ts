@@ -21,7 +21,7 @@ import { importsFile, listLayerSlugs, listLayers } from "#engine/course/layers.t
 import { exercisePath, folders, projectRoot, suiteFolders, suitePath } from "#engine/course/paths.ts";
 import type { PartRubric, Rubric } from "#engine/course/rubric.ts";
 import { readTextFile } from "#support/text-file.ts";
-import { hashJson } from "../gradebook/hash.ts";
+import { hashJson } from "../store/hash.ts";
 
 /** The fields of a rubric and its parts that no mark depends on. Every other field is hashed, including any new one. */
 const editorialFields: readonly string[] = [

@@ -11,7 +11,7 @@ import { projectRoot } from "#engine/course/paths.ts";
 import type { FileTree, HandoutManifest } from "#engine/course/releases/handout-manifest.ts";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
 import { loadLearnerProgress } from "#engine/progress/learner-progress.ts";
-import { initClassFolder } from "../gradebook/class-folder.ts";
+import { initClassFolder } from "../settings/class-files.ts";
 import { buildHandout, selectChapters, writeHandout } from "./build.ts";
 import { collectGraderFiles } from "./grader-files.ts";
 import { assertNoLeaks, collectSecretLines, decodeAsText, type SecretLines } from "./leak-scan.ts";

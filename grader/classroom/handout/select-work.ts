@@ -2,11 +2,12 @@ import { findTarget } from "#engine/compiler/targets.ts";
 import { findPart, listChapters, loadRubric } from "#engine/course/chapters.ts";
 import { pluralize } from "#lib/text";
 import { UsageError } from "#support/usage-error.ts";
-import { assertPointsPossible } from "../gradebook/build-gradebook.ts";
-import { classFiles, readClassFolder } from "../gradebook/class-folder.ts";
-import { listColumnKeys } from "../gradebook/columns.ts";
-import { type GradingPolicy, isAssigned } from "../gradebook/policy.ts";
+import { assertPointsPossible } from "../gradebook/check-settings.ts";
 import { formatTime } from "../reports/marks.ts";
+import { classFiles } from "../settings/class-files.ts";
+import { listColumnKeys } from "../settings/columns.ts";
+import { type GradingPolicy, isAssigned } from "../settings/policy.ts";
+import { readClassFolder } from "../work/class-folder.ts";
 import type { HandoutOptions } from "./options.ts";
 
 /** The values of `--chapters` and `--class`. */

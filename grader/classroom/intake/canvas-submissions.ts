@@ -1,22 +1,8 @@
 /* Reads the replies of Canvas's Submissions API: https://canvas.instructure.com/doc/api/submissions.html. */
 
 import { UsageError } from "#support/usage-error.ts";
+import type { CanvasSubmission } from "../store/download.ts";
 import { parseTime } from "../tables/read-time.ts";
-
-/** What Canvas states about one student's submission. */
-export interface CanvasSubmission {
-  readonly userId: string;
-  readonly fileIds: readonly string[] | undefined;
-  /** This is undefined if the student hasn't submitted. */
-  readonly timeMs: number | undefined;
-  /** The student's own due date in ISO 8601, if Canvas has one. */
-  readonly due: string | undefined;
-  readonly isExcused: boolean;
-  /** Our name for the group that they submit with, if there is one. */
-  readonly group?: string;
-  /** This is set if Canvas's own late policy has taken points off. */
-  readonly hasDeduction?: true;
-}
 
 interface ApiSubmission {
   readonly user_id: number;
@@ -26,6 +12,9 @@ interface ApiSubmission {
   readonly excused?: boolean | null;
   readonly group?: { readonly id: number | null };
   readonly points_deducted?: number | null;
+  readonly late?: boolean;
+  readonly late_policy_status?: string | null;
+  readonly seconds_late?: number | null;
 }
 
 /** The place that explains how to get this file, for use in messages. */
@@ -55,7 +44,14 @@ function readSubmission(submission: ApiSubmission, group: string | undefined): C
   if ((timeMs === undefined && submitted_at !== null) || user_id === undefined)
     throw new Error("each needs user_id and submitted_at");
   if (cached_due_date && parseTime(cached_due_date) === undefined) throw new Error("a due date isn't a time");
+  // Without a submission, `seconds_late` runs until the request. A teacher's status replaces it (Tardiness in submission.rb).
+  const lateMs = 1000 * Number(submission.seconds_late ?? Number.NaN);
+  const status = submission.late_policy_status ?? "";
+  const isWaived = status === "none" || status === "extended";
   return {
+    isLate: typeof submission.late === "boolean" ? submission.late : undefined,
+    teachersLateMs: isWaived ? 0 : status === "late" && lateMs >= 0 ? lateMs : undefined,
+    overdueMs: timeMs === undefined && status === "" && lateMs > 0 ? lateMs : undefined,
     userId: String(user_id),
     fileIds: attachments?.map(({ id }) => String(id)),
     timeMs,

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { readOutputSync } from "#support/subprocess.ts";
 import { createTestFolder, type TestFiles, writeFiles } from "#support/test-folder.ts";
+import type { TestIntake } from "./test-exports.ts";
 import { describeConfined, describeRows, readExports } from "./test-exports.ts";
-import type { Intake } from "./types.ts";
 
 const root = join(import.meta.dirname, "../../engine/runner/fixture");
 const add = "exercises/90-counter/add.ts";
@@ -52,11 +52,11 @@ describeConfined("git checkouts", () => {
   const push = (repo: TestRepository, login: string, date: number) =>
     times.push(`hw-${login},${day(date)},${repo.git(1, "rev-parse", "HEAD")}`);
 
-  /** Each case lists its candidates as the text of add.ts and the day, and may quote the intake table. */
+  /** Each case lists its submissions as the text of add.ts and the day, and may quote the intake table. */
   const cases: [
     login: string,
     build: (repo: TestRepository) => unknown,
-    candidates: string[],
+    submissions: string[],
     row?: string,
   ][] = [
     ["pulled-fix", (repo) => repo.commit(5, "work").commit(19, { [protocol]: "// 2" }), ["work 5"]],
@@ -69,7 +69,6 @@ describeConfined("git checkouts", () => {
       "merged-older-work",
       (repo) => repo.commit(5, "start").mergeOlder(9, "work", 12),
       ["start 5", "work 12"],
-      "merged, rebased or amended",
     ],
     [
       "later-comment",
@@ -92,7 +91,12 @@ describeConfined("git checkouts", () => {
       (repo) => [repo.commit(19, "work").git(1, "branch", "--move", "lösung"), repo.git(1, "gc")],
       ["work 19"],
     ],
-    ["uncommitted", (repo) => writeFiles(repo.path, { [add]: "work" }), [], "Only committed work is graded"],
+    [
+      "uncommitted",
+      (repo) => writeFiles(repo.path, { [add]: "work" }),
+      [],
+      "held if it would be higher with files that aren't in",
+    ],
     ["backdated", (repo) => repo.commit(12, "start").commit(9, "work"), ["work 12"]],
     [
       "forged-but-pushed",
@@ -164,7 +168,7 @@ describeConfined("git checkouts", () => {
         repo.commit(5, "work").git(1, "checkout", "main");
       },
       [],
-      "rejected hw-only-on-branch: Chapter 90: The branch hw1 has work on chapter 90",
+      "held if it would be higher with the branch hw1",
     ],
     [
       "more-on-remote-branch",
@@ -173,7 +177,7 @@ describeConfined("git checkouts", () => {
         repo.git(1, "reset", "--hard", "HEAD~");
       },
       ["work 5"],
-      "The branch origin/fix has work on chapter 90",
+      "held if it would be higher with the branch origin/fix",
     ],
     [
       "shallow",
@@ -181,11 +185,11 @@ describeConfined("git checkouts", () => {
         writeFiles(repo.path, {
           ".git/shallow": `${repo.commit(5, "work").commit(19, "comment").git(1, "rev-parse", "HEAD")}\n`,
         }),
-      [],
+      ["comment 19"],
       "git fetch --unshallow",
     ],
   ];
-  let intake: Intake;
+  let intake: TestIntake;
 
   beforeAll(async () => {
     for (const [login, build] of cases) build(new TestRepository(join(folder, `hw-${login}`)));
@@ -194,17 +198,18 @@ describeConfined("git checkouts", () => {
     intake = await readExports([folder], [...cases.map(([login]) => login), "Eve", "twice"], {
       root,
       chapters: ["90-counter"],
-      getDeadline: (submitter) => day(submitter === "extension" ? 15 : 10),
-      listDeadlines: (submitter) => [
-        { due: day(submitter === "extension" ? 15 : 10), closingMs: Date.parse(day(16)) },
-      ],
+      policy: {
+        chapters: { 90: { due: day(10) } },
+        late: { percentPerDay: 10, maxDays: 6 },
+        extensions: [{ for: "extension", due: day(15) }],
+      },
       timesFile: join(writeFiles(scratch, { "times.csv": times.join("\n") }), "times.csv"),
     });
   });
 
   test.each(cases)("%s", (login, _, expected, row = "") => {
-    const candidates = intake.candidates.filter(({ submitter }) => submitter === login);
-    const actual = candidates.map(
+    const submissions = intake.submissions.filter(({ submitter }) => submitter === login);
+    const actual = submissions.map(
       ({ files, submittedAt = "" }) => `${files["add.ts"]} ${new Date(submittedAt).getUTCDate()}`,
     );
     expect(actual, describeRows(intake, login)).toEqual(expected);
@@ -218,8 +223,8 @@ describeConfined("git checkouts", () => {
       "exercises/05-partitioning/ring (1).ts": "more",
     });
     const chapters = ["01-first-node", "05-partitioning"];
-    const { candidates } = await readExports([join(scratch, "two")], ["ada"], { chapters });
-    expect(candidates.map(({ origin }) => origin.ignored?.length)).toEqual([undefined, 1]);
+    const { submissions } = await readExports([join(scratch, "two")], ["ada"], { chapters });
+    expect(submissions.map(({ origin }) => origin.ignored?.length)).toEqual([0, 1]);
   });
 
   test("runs no program that a repository names", () => {
@@ -227,10 +232,10 @@ describeConfined("git checkouts", () => {
   });
 
   test("ignores the commit dates of a .git folder in an upload", () => {
-    expect(describeRows(intake, "Eve")).toMatch(/^rejected .*the time of this submission is unknown/);
+    expect(describeRows(intake, "Eve")).toMatch(/^rejected .*its time is unknown/);
   });
 
   test("takes neither of two repositories that claim one student", () => {
-    expect(describeRows(intake, "twice")).toMatch(/^rejected .*Both hw-TWICE and hw-twice.*\nrejected /);
+    expect(describeRows(intake, undefined)).toMatch(/^rejected .*Both hw-TWICE and hw-twice.*\nrejected /);
   });
 });

@@ -4,15 +4,15 @@ import { gzipSync } from "node:zlib";
 import { beforeAll, expect, test } from "vitest";
 import { readOutputSync } from "#support/subprocess.ts";
 import { createTestFolder, type TestFiles, writeFiles } from "#support/test-folder.ts";
+import { formatIntakeTable } from "../work/intake-table.ts";
 import { createTar, createZip } from "../write-archives.ts";
-import { formatIntakeTable } from "./table.ts";
+import type { TestIntake } from "./test-exports.ts";
 import { describeConfined, describeRows, readExports } from "./test-exports.ts";
-import type { Intake } from "./types.ts";
 
 const course = { root: join(import.meta.dirname, "../../engine/runner/fixture"), chapters: ["90-counter"] };
 const add = "90-counter/add.ts";
 const honest = { [add]: "work" };
-const listOwners = ({ candidates }: Intake) => candidates.map(({ submitter }) => submitter).sort();
+const listOwners = ({ submissions }: TestIntake) => submissions.map(({ submitter }) => submitter).sort();
 
 /** Builds an archive whose only file is 5 MB, but whose central directory says 10 bytes. */
 function createUnderstatedZip(): Buffer {
@@ -46,7 +46,7 @@ const uploads: [name: string, content: Buffer, reason: string][] = [
 
 describeConfined("hostile uploads in a Canvas export", () => {
   const folder = createTestFolder();
-  let intake: Intake;
+  let intake: TestIntake;
 
   beforeAll(async () => {
     const entries: TestFiles = {
@@ -74,16 +74,16 @@ describeConfined("hostile uploads in a Canvas export", () => {
   });
 
   test.each(uploads.map(([name, , reason]) => [name, reason]))("rejects %s", (login, reason) => {
-    expect(intake.rejections.find(({ submitter }) => submitter === login)?.reason).toContain(reason);
+    expect(intake.describeDoubts(login)).toContain(reason);
   });
 
   test("hurt nobody else, and padding that nothing imports is never read", () => {
     expect(listOwners(intake)).toEqual(["ada", "padded", "trailing"]);
-    for (const { files } of intake.candidates) expect(files).toEqual({ "add.ts": "work" });
+    for (const { files } of intake.submissions) expect(files).toEqual({ "add.ts": "work" });
   });
 
   test("put no control characters or CI commands into the table", () => {
-    expect(formatIntakeTable(intake)).not.toMatch(/(?!\n)\p{C}|^\s*::|##\[/mu);
+    expect(formatIntakeTable(intake.rows)).not.toMatch(/(?!\n)\p{C}|^\s*::|##\[/mu);
   });
 });
 
@@ -110,7 +110,7 @@ describeConfined("hostile folders", () => {
       "linked-entry",
     ];
     const intake = await readExports([folder], students, course);
-    expect(intake.candidates.map(({ submitter, files }) => [submitter, files])).toEqual([
+    expect(intake.submissions.map(({ submitter, files }) => [submitter, files])).toEqual([
       ["ada", { "add.ts": "work" }],
     ]);
     for (const login of ["link", "fifo", "linked-folder"])

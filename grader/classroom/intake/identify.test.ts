@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createTestFolder, writeFiles } from "#support/test-folder.ts";
-import { listSubmitters } from "../gradebook/roster.ts";
+import { listSubmitters } from "../settings/roster.ts";
+import { emptyTable } from "../store/download.ts";
 import { identifyEntry } from "./identify.ts";
 import { isPlausible } from "./reader.ts";
 import type { ExportEntry, ReaderWork } from "./reader-protocol.ts";
@@ -36,18 +37,9 @@ test.each<[string, ExportEntry["kind"], string]>([
   ["Wei Li_11_assignsubmission_file", "folder", "It could belong to mallory or wei"],
   ["Nobody_11_assignsubmission_file", "folder", "Nobody in roster.csv is called Nobody"],
 ])("identifies %s", (name, kind, expected) => {
-  const identity = identifyEntry(
-    { name, kind },
-    {
-      exportName: "hw-submissions",
-      listing: { prefix: "", entries: [], gradescope: [] },
-      submitters,
-      times: { records: [], moodle: [], canvas: [] },
-    },
-  );
-  if (expected.includes(" ") || expected.includes("-"))
-    expect(identity).toMatchObject({ outcome: "rejected", reason: expect.stringContaining(expected) });
-  else expect(identity).toMatchObject({ submitter: { name: expected } });
+  const identity = identifyEntry({ name, kind }, { prefix: "hw-", submitters, table: emptyTable });
+  if (expected.includes(" ") || expected.includes("-")) expect(identity.problem).toContain(expected);
+  else expect([identity.problem, ...identity.matches.map(({ name }) => name)]).toEqual([undefined, expected]);
 });
 
 const folder = createTestFolder();
@@ -56,7 +48,7 @@ const worksheet = (time: string) => `Identifier,Last modified (submission)\nPart
 function read(text: string, timeZone?: string) {
   const timesFile = join(writeFiles(folder, { times: text }), "times");
   const root = join(import.meta.dirname, "../../engine/runner/fixture");
-  return readTimes({ root, exports: [], chapters: [], roster, timesFile, timeZone }, submitters);
+  return readTimes({ root, exports: [], roster, timesFile, timeZone }, "90");
 }
 
 test.each([
@@ -85,22 +77,25 @@ test("reads Moodle's local times, including on the day that the clocks change", 
 });
 
 test.each<[string, Partial<ReaderWork>]>([
-  ["a path instead of a name", { files: { "../add.ts": "" } }],
-  ["its own protocol", { files: { "protocol.ts": "" } }],
-  ["too much source code", { files: { "add.ts": " ".repeat(2_000_001) } }],
+  ["a path instead of a name", { files: { "../add.ts": 0 } }],
+  ["its own protocol", { files: { "protocol.ts": 0 } }],
+  ["too much source code", { files: { "add.ts": 1 } }],
+  ["a file without contents", { files: { "add.ts": 2 } }],
   ["another chapter", { chapter: "91-other" }],
   ["another entry", { entries: [1] }],
   ["a time at which nothing was pushed", { timeMs: 4 }],
 ])("distrusts a reader that reports %s", (_, change) => {
-  const catalog = { chapters: ["90-counter"], stubs: {} };
+  const catalog = { chapters: ["90-counter"], stubs: { "90-counter": {} } };
   const request = {
     type: "checkout",
     catalog,
-    cutoffsMs: {},
     pushes: [{ commit: "a", timeMs: 5 }],
   } as const;
-  const work = { chapter: "90-counter", files: { "add.ts": "" }, entries: [0], timeMs: 5 };
+  const blobs = ["", Buffer.alloc(2_000_003).toString("base64")];
+  const work = { chapter: "90-counter", files: { "add.ts": 0 }, entries: [0], timeMs: 5 };
   expect(
-    [work, { ...work, ...change }].map((other) => isPlausible(request, { works: [other], notes: [] })),
+    [work, { ...work, ...change }].map((other) =>
+      isPlausible(request, { works: [other], blobs, notes: [], hash: "" }),
+    ),
   ).toEqual([true, false]);
 });

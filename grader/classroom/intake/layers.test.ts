@@ -57,7 +57,7 @@ test("a reader may name no folder but that of a layer", () => {
   const isAccepted = (name: string) =>
     isPlausible(
       { type: "upload", catalog, entries: [{ name: "a.zip", isFolder: false }] },
-      { works: [{ chapter, files: { [name]: "" }, entries: [0] }], notes: [] },
+      { works: [{ chapter, files: { [name]: 0 }, entries: [0] }], blobs: [""], notes: [], hash: "" },
     );
   const names = ["12-raft/a.ts", "12-raft/../a.ts", "../a.ts", "11-paxos/a.ts", "12-raft/protocol.ts"];
   expect(names.filter(isAccepted)).toEqual(["12-raft/a.ts"]);

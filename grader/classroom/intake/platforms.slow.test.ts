@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createTestFolder, type TestFiles, writeFiles } from "#support/test-folder.ts";
 import { createZip } from "../write-archives.ts";
+import type { TestIntake, TestIntakeOptions } from "./test-exports.ts";
 import { describeConfined, describeRows, nest, readExports } from "./test-exports.ts";
-import type { Intake, IntakeOptions } from "./types.ts";
 
 const students = [
   { login: "ada", name: "Ada Lovelace", id: "11", email: "ada@example.org" },
@@ -24,18 +24,20 @@ const students = [
     teams: [{ from: "00", team: "red" }],
   },
 ];
-const listTimes = ({ candidates }: Intake) =>
-  candidates.map(
+const listTimes = ({ submissions }: TestIntake) =>
+  submissions.map(
     ({ submitter, chapter, submittedAt }) => `${submitter} ${chapter.slice(0, 2)} ${submittedAt}`,
   );
 
 describeConfined("the export of a learning platform", () => {
   const folder = createTestFolder();
-  const read = async (entries: TestFiles, times?: string, options: Partial<IntakeOptions> = {}) => {
+  const read = async (entries: TestFiles, times?: string, options: TestIntakeOptions = {}) => {
     writeFiles(folder, { "export.zip": createZip(entries), times: times ?? "" });
     return await readExports([join(folder, "export.zip")], students, {
       chapters: ["05-partitioning"],
-      getDeadline: (_, chapter) => `2027-02-${chapter.slice(0, 2)}T23:59:00+01:00`,
+      policy: {
+        chapters: { "01": { due: "2027-02-01T23:59:00+01:00" }, "05": { due: "2027-02-05T23:59:00+01:00" } },
+      },
       timesFile: times && join(folder, "times"),
       ...options,
     });
@@ -45,9 +47,11 @@ describeConfined("the export of a learning platform", () => {
     const entries = { "lovelaceada_11_70_hash.ts": "a", "red_LATE_13_71_hash-1.ts": "b" };
     const report = (file: number) =>
       `[{"user_id":12,"submitted_at":null}]\n[{"user_id":13,"submitted_at":"2027-02-07T08:00:00Z","attachments":[{"id":${file}}]}]`;
-    const stale = await read(entries, report(99), { assumesOnTime: true });
+    const stale = await read(entries, report(99), { isOnTime: true });
     expect(listTimes(stale)).toEqual(["ada 05 undefined"]);
-    expect(describeRows(stale, "red")).toMatch(/^rejected .*doesn't say how late.*--times=FILE/);
+    expect(stale.describeDoubts("red")).toMatch(
+      /The time of red_LATE.* is unknown, and Canvas marked it as late/,
+    );
     expect(listTimes(await read(entries, report(71)))).toContain("red 05 2027-02-07T08:00:00Z");
   });
 
@@ -83,7 +87,7 @@ describeConfined("the export of a learning platform", () => {
       "Ada Lovelace_5_assignsubmission_file/hash.ts": "a",
       "Ada Lovelace_6_assignsubmission_file/hash.ts": "b",
     };
-    expect(describeRows(await read(entries, undefined, { assumesOnTime: true }), "ada")).toMatch(
+    expect(describeRows(await read(entries, undefined, { isOnTime: true }), undefined)).toMatch(
       /^rejected .*Both .*\nrejected /,
     );
   });

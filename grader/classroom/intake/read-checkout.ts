@@ -4,18 +4,36 @@
  */
 
 import { existsSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { join, posix } from "node:path";
+import { listLayerSlugs } from "#engine/course/layers.ts";
 import { runProcessSync } from "#support/subprocess.ts";
-import type { ReaderResult, ReaderWork } from "./reader-protocol.ts";
+import type { EntryNote, StoredWork } from "../store/download.ts";
+import { hashFiles } from "../store/hash.ts";
+import { findAlternatives } from "./find-alternatives.ts";
 import {
   type ChapterCatalog,
-  type EntryNote,
+  isSourcePath,
+  isToolPath,
+  maxSourceBytes,
+  omitCourseFiles,
   type SelectedWork,
   SubmissionError,
   selectFiles,
   type UploadedFile,
 } from "./select-files.ts";
 import { listFolder } from "./unpack.ts";
+
+/** One version of the work on a chapter. */
+export interface CheckoutWork
+  extends Pick<SelectedWork, "chapter" | "bytes" | "edited" | "problem">,
+    Partial<Pick<SelectedWork, "sources">>,
+    Pick<StoredWork, "alternative" | "commit" | "timeMs"> {}
+
+/** A file in a commit. */
+interface CommittedFile extends UploadedFile {
+  /** The time of the version that last changed it. */
+  readonly changedMs: number;
+}
 
 /** A state that a branch was in, and the time at which it got there in milliseconds since the epoch. */
 export interface BranchVersion {
@@ -25,88 +43,76 @@ export interface BranchVersion {
 
 type Git = (args: string[], input?: string) => Buffer;
 
+/** Older versions count as missing, as in a shallow clone. */
+const maxVersions = 2000;
+
 /**
- * Returns the versions of each chapter that may count: the last before each of its cutoffs, and the newest.
+ * Returns each version of the current branch in which a chapter's work changed, oldest first, and then the alternatives.
+ * Deadlines choose among them later.
  *
- * @param cutoffsMs For each chapter, a list for each of its deadlines, with that time and then the end of each late day.
  * @param pushes The pushes that the server recorded, oldest first. Without any, commit dates are used.
  */
 export async function readCheckout(
   folder: string,
   catalog: ChapterCatalog,
-  cutoffsMs: { readonly [chapter: string]: readonly (readonly number[])[] },
   pushes: readonly BranchVersion[],
-): Promise<ReaderResult> {
+): Promise<{ works: CheckoutWork[]; notes: EntryNote[]; hash: string; newestMs: number }> {
   const git = openRepository(folder);
-  const notes: string[] = [];
-  const history = pushes.length > 0 ? resolvePushes(git, pushes, notes) : listCommitDates(git);
-  const works: ReaderWork[] = [];
+  const remarks: string[] = [];
+  const all = pushes.length > 0 ? resolvePushes(git, pushes, remarks) : listCommitDates(git);
+  const history = all.slice(-maxVersions);
+  const isCut =
+    history.length < all.length || (pushes.length === 0 && existsSync(join(folder, ".git", "shallow")));
+  const chapters = Object.keys(catalog.stubs);
+  const works: CheckoutWork[] = [];
+  const states = new Map(chapters.map((chapter) => [chapter, hashFiles({})]));
+  let tree: CommittedFile[] = [];
+  for (const { commit, timeMs, files, changed } of listTrees(git, history)) {
+    tree = files;
+    const homes = new Set(changed.filter(isSourcePath).map((path) => posix.basename(posix.dirname(path))));
+    const isLoose = [...homes].some((home) => !chapters.includes(home));
+    const affected = chapters.filter(
+      (slug) => isLoose || [slug, ...listLayerSlugs(slug)].some((one) => homes.has(one)),
+    );
+    const { works: found } = await selectFiles([files], catalog, affected);
+    for (const chapter of affected) {
+      const work = found.find((one) => one.chapter === chapter) ?? {
+        chapter,
+        files: {},
+        bytes: {},
+        edited: [],
+      };
+      const state = ("problem" in work && work.problem) || hashFiles(work.files);
+      if (state === states.get(chapter)) continue;
+      states.set(chapter, state);
+      if (isCut && commit === history[0]?.commit)
+        works.push({ chapter, bytes: {}, edited: work.edited, timeMs: 0, problem: shallowProblem });
+      works.push({ ...work, commit, timeMs });
+    }
+  }
   const tip = history.at(-1) as BranchVersion;
-  const newest = await selectFiles([listCommit(git, tip.commit)], catalog);
-  for (const chapter of catalog.chapters) {
-    const windows = cutoffsMs[chapter] ?? [];
-    const [deadlineMs = Infinity, ...laterMs] = windows.flat().sort((a, b) => a - b);
-    const last = dateWork(git, history, newest.works, chapter);
-    if (last && last.timeMs <= deadlineMs) {
-      works.push(last);
-      continue;
-    }
-    if (
-      last &&
-      history.every(({ timeMs }) => timeMs > deadlineMs) &&
-      existsSync(join(folder, ".git", "shallow"))
-    )
-      throw new SubmissionError(
-        "It is a shallow clone that ends after the deadline. Run `git fetch --unshallow` in it.",
-      );
-    const versions = last ? [last] : [];
-    let unchangedSinceMs = (last ?? tip).timeMs;
-    for (const cutoffMs of [deadlineMs, ...laterMs].reverse()) {
-      const earlier = history.filter(({ timeMs }) => timeMs <= cutoffMs);
-      const version = earlier.at(-1);
-      if (!version || unchangedSinceMs <= cutoffMs) continue;
-      const found = await selectFiles([listCommit(git, version.commit)], { ...catalog, chapters: [chapter] });
-      const work = dateWork(git, earlier, found.works, chapter);
-      // The table needn't say for every late day that the stubs were still unchanged.
-      if (work && (work.timeMs <= deadlineMs || work.problem || Object.keys(work.files).length > 0))
-        versions.unshift(work);
-      unchangedSinceMs = (work ?? version).timeMs;
-    }
-    works.push(...versions);
-    const missedMs = Math.max(...windows.map(([ms = 0]) => ms).filter((ms) => ms < (last?.timeMs ?? 0)));
-    if (last && pushes.length === 0 && wasWrittenBefore(git, last.commit, missedMs))
-      notes.push(
-        `Commit ${last.commit.slice(0, 7)} has changes from before the deadline, but was merged, ` +
-          "rebased or amended after it. Push times would show whether they were submitted in time.",
-      );
+  const newest = await selectFiles([tree], catalog, chapters);
+  for (const work of await findAlternatives(tree, newest.works, catalog)) {
+    const own = newest.works.find(({ chapter }) => chapter === work.chapter)?.edited ?? [];
+    const timeMs = Math.max(...[...own, ...work.edited].map((file) => (file as CommittedFile).changedMs));
+    works.push({ ...work, commit: tip.commit, timeMs });
   }
-  for (const { branch, chapter } of await listUnmergedWork(git, tip.commit, catalog, newest.works)) {
-    const text =
-      `The branch ${branch} has work on chapter ${chapter.slice(0, 2)} that the graded branch lacks. ` +
-      "To grade it, check it out or merge it.";
-    const own = works.filter((work) => work.chapter === chapter);
-    if (own.some(({ files, problem }) => problem || Object.keys(files).length > 0)) notes.push(text);
-    else {
-      // A mark of 0 would hide the mistake, so the instructor has to decide.
-      for (const work of own) works.splice(works.indexOf(work), 1);
-      works.push({ chapter, files: {}, entries: [0], timeMs: tip.timeMs, problem: text });
-    }
-  }
-  if (await hasUncommittedWork(folder, catalog, newest.works))
-    notes.push("The files in the folder differ from the newest commit. Only committed work is graded.");
-  return {
-    works,
-    notes: [...newest.notes, ...notes.map((text) => ({ entry: 0, text })), ...noteStaleClone(pushes, tip)],
-  };
+  works.push(...(await listUngradedWork(git, folder, tip.commit, catalog, newest.works)));
+  const notes: EntryNote[] = [...newest.notes, ...remarks.map((text) => ({ entry: 0, text }))];
+  const fail = (text: string) => notes.push({ entry: 0, text, isFailure: true });
+  // A later push may have overwritten an earlier one, but only a stale clone lacks the newest.
+  if ((pushes.at(-1)?.timeMs ?? 0) > tip.timeMs)
+    fail("The clone lacks the newest push. The instructor has to fetch it.");
+  const [, nested] =
+    /(?:^|\0)160000 commit \w+\t([^\0]*)/.exec(git(["ls-tree", "-r", "-z", tip.commit]).toString()) ?? [];
+  if (nested !== undefined && works.length === 0)
+    fail(
+      `${nested} is only a pointer to another repository. Delete ${nested}/.git, and commit the files themselves.`,
+    );
+  return { works, notes, hash: tip.commit, newestMs: tip.timeMs };
 }
 
-/** A later push may have overwritten an earlier one, but only a stale clone lacks the newest. */
-function noteStaleClone(pushes: readonly BranchVersion[], tip: BranchVersion): EntryNote[] {
-  if ((pushes.at(-1)?.timeMs ?? 0) <= tip.timeMs) return [];
-  return [
-    { entry: 0, text: "The clone lacks the newest push. The instructor has to fetch it.", isFailure: true },
-  ];
-}
+const shallowProblem = "The clone's history starts after the deadline. Run `git fetch --unshallow` in it.";
 
 /**
  * git waits forever if it opens a named pipe. A repository's configuration can include any file of the checkout, so a
@@ -199,96 +205,114 @@ function resolvePushes(git: Git, pushes: readonly BranchVersion[], notes: string
   return resolved;
 }
 
-function listCommit(git: Git, commit: string): UploadedFile[] {
-  const output = git(["ls-tree", "-r", "-l", "-z", commit]).toString();
-  return [...output.matchAll(/(\d+) blob (\w+) +(\d+)\t([^\0]*)\0/g)].map(
-    ([, mode, id = "", size, path = ""]) => ({
-      entry: 0,
-      path,
-      label: path,
-      isRegular: mode !== "120000",
-      size: Number(size),
-      read: () => git(["cat-file", "blob", id]),
-    }),
+/** Yields the files of each of some versions, with the paths that changed. A few calls of git do for all of them. */
+function* listTrees(git: Git, versions: readonly BranchVersion[]) {
+  const emptyTree = git(["hash-object", "-t", "tree", "--stdin"]).toString().trim();
+  const names = versions.map(({ commit }) => `${commit}^{tree}\n`).join("");
+  const trees = [emptyTree, ...splitLines(git(["cat-file", "--batch-check=%(objectname)"], names))];
+  const pairs = trees.slice(1).map((tree, i) => `${trees[i]} ${tree}\n`);
+  const output = git(
+    ["diff-tree", "--stdin", "-r", "-z", "--raw", "--no-renames"],
+    pairs.join(""),
+  ).toString();
+  const diffs: { mode: string; id: string; path: string }[][] = [];
+  // git repeats each pair of trees, and then lists the changes between them.
+  for (const [, mode, id = "", path = ""] of output.matchAll(
+    /\w+ \w+\n|:\d+ (\d+) \w+ (\w+) \w+\0([^\0]*)\0/g,
+  ))
+    if (mode === undefined) diffs.push([]);
+    else diffs.at(-1)?.push({ mode, id, path });
+  const own = new Set(omitCourseFiles(diffs.flat()).filter(({ path }) => !isToolPath(path)));
+  const blobs = readBlobs(
+    git,
+    [...own].filter(({ mode }) => /^1[02]/.test(mode)),
   );
+  const files = new Map<string, CommittedFile>();
+  for (const [index, version] of versions.entries()) {
+    const changes = (diffs[index] ?? []).filter((change) => own.has(change));
+    for (const { mode, id, path } of changes) {
+      const blob = blobs.get(id);
+      if (!blob) files.delete(path);
+      else
+        files.set(path, {
+          ...blob,
+          entry: 0,
+          path,
+          label: path,
+          isRegular: mode !== "120000",
+          changedMs: version.timeMs,
+        });
+    }
+    yield { ...version, files: [...files.values()], changed: changes.map(({ path }) => path) };
+  }
 }
 
-/**
- * Dates a chapter's work in the last of `history` by the version that last changed its files. Commits to other
- * chapters, or to files that the course supplies, thus don't make it later.
- */
-function dateWork(
-  git: Git,
-  history: readonly BranchVersion[],
-  works: readonly SelectedWork[],
-  chapter: string,
-) {
-  const work = works.find((candidate) => candidate.chapter === chapter);
-  if (!work) return undefined;
-  const { files, problem, sources, edited } = work;
-  // A stub that equals ours isn't the student's work, even if pulling a fix changed it.
-  const watched = (problem ? sources : edited).filter(({ path }) => !path.includes("\n"));
-  const recent = history.slice(-2000);
-  const names = recent.flatMap(({ commit }) => watched.map(({ path }) => `${commit}:${path}\n`));
-  const ids = splitLines(git(["cat-file", "--batch-check=%(objectname)"], names.join("")));
-  const getState = (index: number) => ids.slice(index * watched.length, (index + 1) * watched.length).join();
-  let first = recent.length - 1;
-  while (watched.length > 0 && first > 0 && getState(first - 1) === getState(recent.length - 1)) first--;
-  const { commit, timeMs } = recent[first] as BranchVersion;
-  return { chapter, files, entries: [0], commit, timeMs, ...(problem && { problem }) };
-}
-
-/** Returns true if a commit, or one that it merges, has an author date before the deadline. */
-function wasWrittenBefore(git: Git, commit: string, deadlineMs: number): boolean {
-  const header = git(["cat-file", "commit", commit]).toString().split("\n\n")[0] ?? "";
-  const [, seconds] = /^author .* (\d+) [+-]\d+$/m.exec(header) ?? [];
-  const [, ...merged] = [...header.matchAll(/^parent (\w+)$/gm)].map(([, id = ""]) => id);
-  return (
-    Number(seconds) * 1000 <= deadlineMs ||
-    merged.slice(0, 1).some((id) => wasWrittenBefore(git, id, deadlineMs))
+/** Returns each blob by its ID. The source files are read in one call, as far as they fit. */
+function readBlobs(git: Git, files: readonly { id: string; path: string }[]) {
+  const ask = (format: string, ids: readonly string[]) =>
+    git(["cat-file", format], ids.map((id) => `${id}\n`).join(""));
+  const ids = [...new Set(files.map(({ id }) => id))];
+  const sizes = new Map(
+    splitLines(ask("--batch-check=%(objectsize)", ids)).map((size, i) => [ids[i] as string, Number(size)]),
   );
+  if (sizes.values().some(Number.isNaN))
+    throw new SubmissionError("It lacks some of its files. Clone it again, in full.");
+  let total = 0;
+  const batch = [...new Set(files.filter(({ path }) => isSourcePath(path)).map(({ id }) => id))].filter(
+    (id) => {
+      const size = sizes.get(id) as number;
+      return size <= maxSourceBytes && (total += size + 100) < 30e6;
+    },
+  );
+  let rest = ask("--batch=", batch);
+  const contents = new Map<string, Buffer>();
+  for (const id of batch) {
+    const size = sizes.get(id) as number;
+    // Each has an empty header before it, and a line break after it.
+    contents.set(id, rest.subarray(1, 1 + size));
+    rest = rest.subarray(size + 2);
+  }
+  const read = (id: string) => contents.getOrInsertComputed(id, () => git(["cat-file", "blob", id]));
+  return new Map([...sizes].map(([id, size]) => [id, { size, read: () => read(id) }]));
 }
 
-/** Reading a branch takes a call of git per file, and the reader's time is limited. */
+/** Reading a branch takes several calls of git, and the reader's time is limited. */
 const maxBranches = 10;
 
-/** Finds the chapters that have other work on the most recent branches, local or remote, that `tip` doesn't contain. */
-async function listUnmergedWork(
+/** Returns as alternatives the work on the most recent other branches, local or remote, and that which isn't committed. */
+async function listUngradedWork(
   git: Git,
+  folder: string,
   tip: string,
   catalog: ChapterCatalog,
   graded: readonly SelectedWork[],
-): Promise<{ branch: string; chapter: string }[]> {
-  const found = new Map<string, { branch: string; chapter: string }>();
-  const options = [`--no-merged=${tip}`, `--count=${maxBranches}`, "--sort=-committerdate"];
-  try {
-    const format = "--format=%(objectname) %(refname:lstrip=2)";
-    for (const line of splitLines(git(["for-each-ref", ...options, format, "refs/heads", "refs/remotes"]))) {
-      const [commit = "", branch = ""] = line.split(" ");
-      for (const { chapter, files } of (await selectFiles([listCommit(git, commit)], catalog)).works) {
-        const current = graded.find((work) => work.chapter === chapter)?.files;
-        if (!found.has(chapter) && Object.entries(files).some(([name, text]) => current?.[name] !== text))
-          found.set(chapter, { branch, chapter });
-      }
+): Promise<CheckoutWork[]> {
+  const found: CheckoutWork[] = [];
+  const add = async (files: readonly UploadedFile[], details: Partial<CheckoutWork>) => {
+    for (const work of (await selectFiles([files], catalog, Object.keys(catalog.stubs))).works) {
+      const current = graded.find(({ chapter }) => chapter === work.chapter)?.files;
+      if (Object.entries(work.files).some(([name, text]) => current?.[name] !== text))
+        found.push({ ...work, ...details });
     }
+  };
+  const options = [`--no-merged=${tip}`, `--count=${maxBranches}`, "--sort=-committerdate"];
+  const format = "--format=%(objectname) %(committerdate:unix) %(refname:lstrip=2)";
+  try {
+    for (const line of splitLines(git(["for-each-ref", ...options, format, "refs/heads", "refs/remotes"]))) {
+      const [commit = "", seconds, branch] = line.split(" ");
+      const version = { commit, timeMs: 1000 * Number(seconds) };
+      for (const { files } of listTrees(git, [version]))
+        await add(files, { ...version, alternative: `the branch ${branch}` });
+    }
+    const files = omitCourseFiles(listFolder(folder)).map((file) => ({
+      ...file,
+      entry: 0,
+      label: file.path,
+    }));
+    await add(files, { alternative: "files that aren't in the graded commit" });
   } catch (error) {
-    // Other branches aren't graded, so a problem in one is no reason to reject the checkout.
+    // None of this is graded by itself, so a problem in it is no reason to reject the commits.
     if (!(error instanceof SubmissionError)) throw error;
   }
-  return [...found.values()];
-}
-
-async function hasUncommittedWork(
-  folder: string,
-  catalog: ChapterCatalog,
-  committed: readonly SelectedWork[],
-) {
-  const summarize = (works: readonly SelectedWork[]) => JSON.stringify(works.map(({ files }) => files));
-  try {
-    const tree = listFolder(folder).map((file) => ({ ...file, entry: 0, label: file.path }));
-    return tree.length > 0 && summarize((await selectFiles([tree], catalog)).works) !== summarize(committed);
-  } catch {
-    // The working tree isn't graded, so a problem in it is no reason to reject the commits.
-    return false;
-  }
+  return found;
 }

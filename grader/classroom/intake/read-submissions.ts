@@ -1,18 +1,22 @@
+/* Reads a download. It handles only names and validated results, and leaves all other bytes to the confined reader. */
+
 import { lstatSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
+import { decodeText } from "#support/decode-text.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { addDays, getDeadlineEndMs } from "../gradebook/class-time.ts";
-import { listSubmitters, type Submitter } from "../gradebook/roster.ts";
-import { parseTime } from "../tables/read-time.ts";
-import { hashOwnLines } from "./code-lines.ts";
-import { collectClues, type IdentityContext, identifyEntry, listOwners } from "./identify.ts";
+import { answersTo } from "../settings/roster.ts";
+import type { DownloadContents, DownloadTable, StoredUpload, StoredWork } from "../store/download.ts";
+import { hashJson, identifyFiles, mapFiles } from "../store/hash.ts";
+import type { SourcePack } from "../store/store.ts";
 import {
-  type ClaimedEntry,
-  fingerprintWork,
-  judgeSubmission,
-  type SubmissionOutcome,
-} from "./judge-submission.ts";
+  type EntryIdentity,
+  explainSkipping,
+  type IdentityContext,
+  identifyEntry,
+  listOwners,
+} from "./identify.ts";
+import { toPrintable } from "./printable.ts";
 import { listExport, readConfined } from "./reader.ts";
 import type { ExportEntry, ExportListing, ReaderResult } from "./reader-protocol.ts";
 import {
@@ -23,188 +27,112 @@ import {
   readChapterCatalog,
   SubmissionError,
 } from "./select-files.ts";
-import { toPrintable } from "./table.ts";
-import { listTimeRecords, readTimes, type SubmissionTimes } from "./times.ts";
-import type { AbsentUpload, Intake, IntakeOptions, IntakeRow } from "./types.ts";
+import { readTimes, type TimesOptions } from "./times.ts";
+
+/** The input of {@link readSubmissions}. `exports` are folders and zip archives with a class's work, or one student's. */
+export interface IntakeOptions extends TimesOptions {
+  /** The slugs of the chapters that were named, which decide only where a loose file with a common name belongs. */
+  readonly chapters: readonly string[];
+  /** The number of uploads to read at once. */
+  readonly jobs?: number;
+  /** Called once the uploads have been counted, and after each has been read. */
+  onProgress?(done: number, total: number): void;
+}
+
+/** What some exports hold. */
+export interface ReadExports
+  extends Pick<DownloadContents, "uploads" | "skipped" | "table" | "modifiedMs" | "form"> {
+  readonly packs: readonly SourcePack[];
+}
 
 /** A folder or zip archive, with the entries to read from it. */
 interface OpenedExport {
   readonly path: string;
-  readonly isZip: boolean;
+  readonly form: DownloadContents["form"];
   readonly listing: ExportListing;
 }
 
+type IdentifiedEntry = ExportEntry & EntryIdentity;
+
 /**
- * Reads a class's exports, and accounts for every entry in them and every submitter on the roster. Each submission is
- * read by its own confined process, so nothing in it can make this function throw.
+ * Reads every upload, whether or not it has an owner. Each has its own confined process, so nothing in it can make this throw.
  *
- * @throws UsageError if an export or the times file is unusable as a whole.
+ * @throws UsageError if an export or the file of times is unusable as a whole.
  */
-export async function readSubmissions(options: IntakeOptions): Promise<Intake> {
+export async function readSubmissions(options: IntakeOptions): Promise<ReadExports> {
   const unsupported = checkSandboxSupport();
   if (unsupported) throw new UsageError(`Submissions are only unpacked in a sandbox. ${unsupported}`);
-  const enrolled = listCommonSubmitters(options);
-  const { all: submitters, dropped } = listOwners(options.roster, options.chapters[0] ?? "");
-  const times = readTimes(options, enrolled);
-  const catalog = readChapterCatalog(options.root, options.chapters);
-  const outcomes: SubmissionOutcome[] = [];
-  const otherChapters = new Map<string, string[]>();
-  const rows: IntakeRow[] = [];
+  const [chapter = ""] = options.chapters;
+  const submitters = listOwners(options.roster, chapter).all;
+  const times = readTimes(options, chapter);
   const sources: OpenedExport[] = [];
-  for (const path of options.exports) sources.push(await openExport(path, submitters, times));
-  const names = new Set(sources.flatMap(({ listing }) => listing.entries.map(({ name }) => name)));
-  assertRepositoriesExist(options, times, names);
-  const grouped = sources.map((source) => {
-    const context = { exportName: basename(source.path), listing: source.listing, submitters, times };
-    return { source, context, ...groupEntries(context, dropped) };
+  for (const path of options.exports) sources.push(await openExport(path, { submitters, table: times }));
+  const table = { ...times, gradescope: sources.flatMap(({ listing }) => listing.gradescope) };
+  const entries = sources.flatMap(({ listing }) => listing.entries).sort(compareNames);
+  assertRepositoriesExist(options, table, new Set(entries.map(({ name }) => name)));
+  const groups = sources.flatMap((source) => {
+    const context = { prefix: findPrefix(source.path), submitters, table };
+    const own = source.listing.entries.filter((entry) => !explainSkipping(entry)).sort(compareNames);
+    const identified = own.map((entry) => ({ ...entry, ...identifyEntry(entry, context) }));
+    const byKey = Map.groupBy(identified, ({ platform, key }) => `${platform} ${key}`);
+    return [...byKey.values()].map((group) => ({ source, group }));
   });
-  const total = grouped.reduce((sum, { submissions }) => sum + submissions.length, 0);
+  const catalog = readChapterCatalog(options.root, options.chapters);
+  const results: { upload: StoredUpload; pack: SourcePack }[] = [];
+  const queue = groups.entries();
   let done = 0;
-  options.onProgress?.(done, total);
-  for (const { source, context, submissions, unowned } of grouped) {
-    const read = (entries: readonly ReadableEntry[]) =>
-      readEntries(source, entries, { options, catalog, times }).catch((error) => {
-        if (error instanceof SubmissionError) return error;
-        throw error;
-      });
-    for (const { entry, row } of unowned) {
-      // Its work is needed only to recognize it, as after it has been renamed, and to guess its author.
-      const result = row.clues && (await read([{ ...entry, ownName: entry.name }]));
-      const isRead = result !== undefined && !(result instanceof SubmissionError);
-      // A checkout with an owner is read only for the chapters that are being collected.
-      const others = entry.kind === "checkout" && { otherChapters: [] };
-      const fingerprint = isRead ? fingerprintWork({ ...result, ...others }) : undefined;
-      const codeLines = isRead ? hashOwnLines(result.works, catalog) : [];
-      rows.push({ ...row, fingerprint, ...(codeLines.length > 0 && { codeLines }) });
+  const drainQueue = async () => {
+    for (const [index, { source, group }] of queue) {
+      results[index] = await readUpload(source, group, catalog, table);
+      options.onProgress?.(++done, groups.length);
     }
-    for await (const [entries, result] of readAhead(submissions, read, options.jobs ?? 1)) {
-      options.onProgress?.(++done, total);
-      const outcome = judgeSubmission(entries, result, options, times);
-      const [first] = entries as [ClaimedEntry];
-      const clues = first.platform === "gradescope" && { clues: collectClues(first, context) };
-      outcomes.push({ ...outcome, rows: outcome.rows.map((row) => ({ ...row, ...clues })) });
-      const { name } = first.submitter;
-      const others = listOtherChapters(result, outcome);
-      if (others) otherChapters.set(name, [...(otherChapters.get(name) ?? []), ...others]);
-    }
-  }
-  const candidates = outcomes.flatMap((outcome) => outcome.candidates);
-  const rejections = outcomes.flatMap((outcome) => outcome.rejections);
-  const uncollected = outcomes.flatMap((outcome) => outcome.uncollected);
-  rows.unshift(...outcomes.flatMap((outcome) => outcome.rows));
-  const found = new Set(
-    [...candidates, ...rejections].map(({ submitter, chapter }) => `${submitter}/${chapter}`),
-  );
-  for (const { name } of enrolled.filter(({ members }) => !members[0]?.isTestStudent)) {
-    const missing = options.chapters.filter((chapter) => !found.has(`${name}/${chapter}`));
-    const details = [`There is no work on chapter ${missing.map((slug) => slug.slice(0, 2)).join(", ")}.`];
-    if (missing.length > 0) rows.push({ outcome: "missing", entry: "", submitter: name, details });
-  }
-  const printableRows = rows.map((row) => ({
-    ...row,
-    entry: toPrintable(row.entry),
-    details: [...new Set(row.details)].slice(0, 40).map(toPrintable),
-  }));
-  const absent = listAbsentUploads(sources, times, rows);
-  return { candidates, rejections, uncollected, absent, rows: printableRows, otherChapters };
+  };
+  options.onProgress?.(done, groups.length);
+  await Promise.all(Array.from({ length: options.jobs ?? 1 }, drainQueue));
+  const listTimes = ({ source, group }: (typeof groups)[number]) =>
+    group.map((entry) => findModifiedMs(source, entry));
+  const forms = new Set(sources.map(({ form }) => form));
+  return {
+    uploads: results.map(({ upload }) => upload),
+    packs: results.map(({ pack }) => pack),
+    skipped: entries.flatMap((entry) => {
+      const reason = explainSkipping(entry);
+      return reason ? { entry: entry.name, reason } : [];
+    }),
+    table,
+    modifiedMs: groups.flatMap(listTimes).reduce((a, b) => Math.max(a, b), 0),
+    form: forms.size === 1 ? ([...forms][0] as DownloadContents["form"]) : "folder",
+  };
 }
 
-/** Yields each item with its result, in order, while up to `count` of them are being read. */
-async function* readAhead<Item, Result>(
-  items: readonly Item[],
-  read: (item: Item) => Promise<Result>,
-  count: number,
-): AsyncGenerator<[Item, Result]> {
-  const started: Promise<Result>[] = [];
-  for (const [i, item] of items.entries()) {
-    for (const next of items.slice(i + started.length, i + count)) {
-      const reading = read(next);
-      // It is awaited only in its turn, and a rejection until then would end the process.
-      reading.catch(() => {});
-      started.push(reading);
-    }
-    yield [item, await (started.shift() as Promise<Result>)];
-  }
+const compareNames = (a: ExportEntry, b: ExportEntry) => (a.name < b.name ? -1 : 1);
+const findPrefix = (path: string) => /^(.+-)submissions$/.exec(basename(path))?.[1];
+
+/** A folder's own time is no use, since renaming an entry or opening it in Finder changes that. */
+function findModifiedMs({ path, form, listing }: OpenedExport, { name, kind }: ExportEntry): number {
+  if (form === "zip") return statSync(path).mtimeMs;
+  if (kind === "special") return 0;
+  const inside = kind === "checkout" ? [".git/HEAD", ".git/FETCH_HEAD"] : [];
+  const stats = ["", ...inside].map((file) =>
+    lstatSync(join(path, listing.prefix, name, file), { throwIfNoEntry: false }),
+  );
+  return Math.max(...stats.map((one) => one?.mtimeMs ?? 0));
 }
 
 function assertRepositoriesExist(
   { timesFile }: IntakeOptions,
-  times: SubmissionTimes,
+  table: DownloadTable,
   names: ReadonlySet<string>,
 ): void {
-  const stray = times.records.find(({ repository }) => repository !== undefined && !names.has(repository));
+  const stray = table.records.find(({ repository }) => repository !== undefined && !names.has(repository));
   if (stray)
     throw new UsageError(
       `${timesFile} has pushes to ${stray.repository}, but no export has a folder of that name.`,
     );
 }
 
-/** Canvas's and Moodle's tables are stored whole, so this covers only the other sources of times. */
-function listAbsentUploads(
-  sources: readonly OpenedExport[],
-  { records }: SubmissionTimes,
-  rows: readonly IntakeRow[],
-): AbsentUpload[] {
-  const format = (timeMs: number | undefined) =>
-    timeMs === undefined ? undefined : new Date(timeMs).toISOString();
-  const present = new Set(rows.filter(({ entry }) => entry !== "").map(({ submitter }) => submitter));
-  // A checkout is dated by its own commits, so the time of a push can't identify it.
-  const fromTimes = records.flatMap(({ submitter, chapter, commit, timeMs }) =>
-    submitter === undefined || present.has(submitter)
-      ? []
-      : [
-          {
-            source: "The file of times",
-            person: submitter,
-            chapter,
-            submittedAt: commit ? undefined : format(timeMs),
-          },
-        ],
-  );
-  const fromGradescope = sources.flatMap(({ listing: { gradescope, entries } }) =>
-    gradescope
-      .filter(({ entry }) => !entries.some(({ name }) => name === entry))
-      .flatMap(({ time, users }) =>
-        users.map(({ email, sid }) => ({
-          source: "Gradescope",
-          person: toPrintable(email || sid),
-          submittedAt: format(parseTime(time)),
-        })),
-      ),
-  );
-  return [...fromTimes, ...fromGradescope];
-}
-
-/** Returns the chapters that an upload wasn't read for, or undefined if it can't show which deadline it was made for. */
-function listOtherChapters(
-  result: ReaderResult | SubmissionError,
-  { candidates }: SubmissionOutcome,
-): readonly string[] | undefined {
-  if (result instanceof SubmissionError) return undefined;
-  const others = result.otherChapters?.map(({ chapter }) => chapter);
-  if (candidates.length > 0) return others;
-  // Work that was rejected, as for lack of a time, would seem absent, and any other chapter would then decide.
-  const hasRejectedWork = result.works.some(({ files, problem }) => problem || Object.keys(files).length > 0);
-  return hasRejectedWork || others?.length === 0 ? undefined : others;
-}
-
-/** An entry has one owner, so chapters can be read together only if their teams are the same. */
-function listCommonSubmitters({ roster, chapters }: IntakeOptions): Submitter[] {
-  const [first = ""] = chapters;
-  const describe = (chapter: string) => JSON.stringify(listSubmitters(roster, chapter));
-  const different = chapters.find((chapter) => describe(chapter) !== describe(first));
-  if (different === undefined) return listSubmitters(roster, first);
-  throw new UsageError(
-    `Chapters ${first.slice(0, 2)} and ${different.slice(0, 2)} have different teams. Use --chapters to read them in separate commands.`,
-  );
-}
-
-/** Lists an export. A path whose own name identifies a submitter is one submission, as if its folder held only that. */
-async function openExport(
-  given: string,
-  submitters: readonly Submitter[],
-  times: SubmissionTimes,
-): Promise<OpenedExport> {
+/** Lists an export. A path whose own name identifies a submitter is one upload, as if its folder held only that. */
+async function openExport(given: string, context: Omit<IdentityContext, "prefix">): Promise<OpenedExport> {
   const stats = statSync(given, { throwIfNoEntry: false });
   if (!stats)
     throw new UsageError(`${given} doesn't exist. Specify a folder or zip archive with submissions.`);
@@ -215,12 +143,8 @@ async function openExport(
     name: basename(path),
     kind: isCheckout ? "checkout" : stats.isDirectory() ? "folder" : "file",
   };
-  const single = { prefix: "", entries: [entry], gradescope: [] };
-  if (
-    "submitter" in
-    identifyEntry(entry, { exportName: basename(dirname(path)), listing: single, submitters, times })
-  )
-    return { path: dirname(path), isZip: false, listing: single };
+  if (!identifyEntry(entry, { ...context, prefix: findPrefix(dirname(path)) }).problem)
+    return { path: dirname(path), form: "single", listing: { prefix: "", entries: [entry], gradescope: [] } };
   if (!stats.isDirectory() && !(stats.isFile() && /\.zip$/i.test(path)))
     throw new UsageError(
       `${given} isn't a folder or a zip archive, and isn't named after a student. Unpack or rename it.`,
@@ -228,7 +152,7 @@ async function openExport(
   try {
     const listing = await listExport(realpathSync(path));
     if (listing.entries.length === 0) throw new SubmissionError("It is empty.");
-    return { path, isZip: stats.isFile(), listing };
+    return { path, form: stats.isFile() ? "zip" : "folder", listing };
   } catch (error) {
     if (!(error instanceof SubmissionError)) throw error;
     const reason = toPrintable(error.message.replace(` ${packAdvice}`, ""));
@@ -237,78 +161,85 @@ async function openExport(
   }
 }
 
-/** Groups the entries into submissions. Each entry that belongs to none comes with its row. */
-function groupEntries(context: IdentityContext, dropped: readonly Submitter[]) {
-  const groups = new Map<string, ClaimedEntry[]>();
-  const claimed: ClaimedEntry[] = [];
-  const unowned: { entry: ExportEntry; row: IntakeRow }[] = [];
-  for (const entry of context.listing.entries.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
-    const identity = identifyEntry(entry, context);
-    if (!("submitter" in identity)) {
-      const { outcome, reason } = identity;
-      const clues = outcome === "rejected" && { clues: collectClues(entry, context) };
-      unowned.push({
-        entry,
-        row: { outcome, entry: entry.name, submitter: undefined, details: [reason], ...clues },
-      });
-    } else if (dropped.includes(identity.submitter)) {
-      const row: IntakeRow = {
-        outcome: "ignored",
-        entry: entry.name,
-        submitter: identity.submitter.name,
-        details: ["The student has dropped the class."],
-        clues: collectClues(entry, context),
-      };
-      unowned.push({ entry, row });
-    } else claimed.push({ ...entry, ...identity });
-  }
-  for (const entry of claimed) {
-    const { submitter, platform, key, mustBeUnique } = entry;
-    const isRival = (other: ClaimedEntry) =>
-      other.mustBeUnique && other.submitter === submitter && other.key !== key;
-    const rival = mustBeUnique ? claimed.find(isRival)?.name : undefined;
-    const id = JSON.stringify([submitter.name, platform, key]);
-    groups.set(id, [...(groups.get(id) ?? []), { ...entry, rival }]);
-  }
-  return { submissions: [...groups.values()], unowned };
-}
-
-/** An entry that may have no owner, in which case it is read as an upload. */
-type ReadableEntry = ExportEntry & Pick<ClaimedEntry, "ownName"> & Partial<ClaimedEntry>;
-
-async function readEntries(
-  { path, isZip, listing: { prefix } }: OpenedExport,
-  entries: readonly ReadableEntry[],
-  { options, catalog, times }: { options: IntakeOptions; catalog: ChapterCatalog; times: SubmissionTimes },
-): Promise<ReaderResult> {
-  const { submitter, platform, rival, name } = entries[0] as ReadableEntry;
-  if (rival !== undefined)
-    throw new SubmissionError(
-      `Both ${name} and ${rival} claim to be the work of ${submitter?.name}. The instructor has to remove one.`,
-    );
-  if (entries.length > maxSourceFiles)
-    throw new SubmissionError(`It has more than ${maxSourceFiles} files. ${packAdvice}`);
-  const mounts = isZip
-    ? { "/export": realpathSync(path) }
-    : Object.fromEntries(
-        entries.map((entry, index) => [`/entries/${index}`, getMountablePath(join(path, prefix), entry)]),
-      );
-  if (!submitter || platform !== "git" || isZip) {
-    const uploads = entries.map(({ name, ownName, kind, span }) => ({
-      name: ownName,
-      isFolder: kind !== "file",
-      ...(span && { member: { path: prefix + name, span } }),
-    }));
-    return await readConfined({ type: "upload", catalog, entries: uploads }, mounts);
-  }
-  const cutoffs = catalog.chapters.map((chapter) => [chapter, listCutoffs(options, submitter.name, chapter)]);
-  const pushes = listTimeRecords(times, { name, submitter })
+async function readUpload(
+  source: OpenedExport,
+  entries: readonly IdentifiedEntry[],
+  catalog: ChapterCatalog,
+  { records }: DownloadTable,
+): Promise<{ upload: StoredUpload; pack: SourcePack }> {
+  const first = entries[0] as IdentifiedEntry;
+  const isCheckout = first.platform === "git";
+  const pushes = (isCheckout ? records : [])
+    .filter(
+      ({ login, repository }) =>
+        repository === first.name || first.matches.some((one) => answersTo(one, login)),
+    )
     .flatMap(({ commit, timeMs }) => (commit ? [{ commit, timeMs }] : []))
     .sort((a, b) => a.timeMs - b.timeMs);
-  return await readConfined(
-    { type: "checkout", catalog, cutoffsMs: Object.fromEntries(cutoffs), pushes },
-    mounts,
+  const result = await runReader(source, entries, catalog, isCheckout ? pushes : undefined).catch(
+    (error): ReaderResult => {
+      if (!(error instanceof SubmissionError)) throw error;
+      const text = `${first.ownName} was not read. ${error.message}`;
+      return { works: [], blobs: [], notes: [{ entry: 0, text, isFailure: true }], hash: hashJson(text) };
+    },
   );
+  const blobs = result.blobs.map((blob) => Buffer.from(blob, "base64"));
+  const versions: { [folder: string]: SourcePack["versions"][string] } = {};
+  const works = result.works.map(({ files, problem, alternative, ...work }): StoredWork => {
+    const identity = identifyFiles(mapFiles(files, (index) => blobs[index] as Buffer));
+    versions[identity.folder] = files;
+    return {
+      ...work,
+      ...identity,
+      ...(problem && { problem: toPrintable(problem) }),
+      ...(alternative && { alternative: toPrintable(alternative) }),
+    };
+  });
+  const pack = { blobs: blobs.map((blob) => blob.toString("latin1")), versions };
+  const checkout = {
+    fetchedMs: findModifiedMs(source, first),
+    newestMs: result.newestMs ?? 0,
+    hasPushes: pushes.length > 0,
+  };
+  const upload = {
+    entries: entries.map(({ name }) => name),
+    kind: first.kind,
+    prefix: findPrefix(source.path),
+    hash: result.hash,
+    textHash: hashJson([...new Set(blobs.map(decodeText))].sort()),
+    sources: hashJson(pack),
+    // Of a whole workbook, most chapters have only their stubs.
+    works: works.filter(
+      ({ chapter, names, problem }) =>
+        isCheckout || names.length > 0 || problem || catalog.chapters.includes(chapter),
+    ),
+    notes: result.notes.slice(0, 100).map((note) => ({ ...note, text: toPrintable(note.text) })),
+    ...(isCheckout && { checkout }),
+  };
+  return { upload, pack };
+}
+
+async function runReader(
+  { path, form, listing: { prefix } }: OpenedExport,
+  entries: readonly IdentifiedEntry[],
+  catalog: ChapterCatalog,
+  pushes: { commit: string; timeMs: number }[] | undefined,
+): Promise<ReaderResult> {
+  if (entries.length > maxSourceFiles)
+    throw new SubmissionError(`It has more than ${maxSourceFiles} files. ${packAdvice}`);
+  const mounts =
+    form === "zip"
+      ? { "/export": realpathSync(path) }
+      : Object.fromEntries(
+          entries.map((entry, index) => [`/entries/${index}`, getMountablePath(join(path, prefix), entry)]),
+        );
+  if (pushes) return await readConfined({ type: "checkout", catalog, pushes }, mounts);
+  const uploads = entries.map(({ name, ownName, kind, span }) => ({
+    name: ownName,
+    isFolder: kind !== "file",
+    ...(span && { member: { path: prefix + name, span } }),
+  }));
+  return await readConfined({ type: "upload", catalog, entries: uploads }, mounts);
 }
 
 /** bubblewrap follows links, so the reader's word that an entry isn't one is not enough. */
@@ -316,19 +247,4 @@ function getMountablePath(folder: string, { name }: ExportEntry): string {
   const stats = name.includes("\0") ? undefined : lstatSync(join(folder, name), { throwIfNoEntry: false });
   if (stats?.isFile() || stats?.isDirectory()) return realpathSync(join(folder, name));
   throw new SubmissionError("It is a link or a special file. Replace it with a folder or an archive.");
-}
-
-/** Each version has to be read and graded, and some classes accept late work forever. */
-const maxLateDays = 30;
-
-/** Returns a list for each deadline: its end, and that of each late day that can earn points, in milliseconds since the epoch. */
-function listCutoffs(options: IntakeOptions, submitter: string, chapter: string): number[][] {
-  const own = options.getDeadline(submitter, chapter);
-  if (own === undefined) return [];
-  const deadlines = options.listDeadlines?.(submitter, chapter) ?? [{ due: own, closingMs: Infinity }];
-  return deadlines.map(({ due, closingMs }) =>
-    Array.from({ length: 1 + maxLateDays }, (_, days) =>
-      addDays(getDeadlineEndMs(due), days, { timeZone: options.classTimeZone, due }),
-    ).filter((timeMs) => timeMs <= closingMs),
-  );
 }

@@ -1,16 +1,15 @@
 import { createHash } from "node:crypto";
 import { posix } from "node:path";
-import { listLayerSlugs } from "#engine/course/layers.ts";
 import { isAccessDenied } from "#support/file-problem.mjs";
-import { hashFiles } from "../gradebook/hash.ts";
-import type { OtherChapter } from "./reader-protocol.ts";
+import type { EntryNote } from "../store/download.ts";
+import { type AlternativeWork, findAlternatives } from "./find-alternatives.ts";
 import {
   type ChapterCatalog,
-  type EntryNote,
   formatNames,
   isSourcePath,
   isToolPath,
   maxSourceBytes,
+  omitCourseFiles,
   packAdvice,
   permissionAdvice,
   rankLocation,
@@ -19,7 +18,7 @@ import {
   selectFiles,
   type UploadedFile,
 } from "./select-files.ts";
-import { archiveExtension, listArchive, maxArchiveBytes, type StoredFile } from "./unpack.ts";
+import { archiveExtension, isArchive, listArchive, maxArchiveBytes, type StoredFile } from "./unpack.ts";
 
 /** One of the entries that make up an upload: a single file, which may be an archive, or the files of a folder. */
 export interface UploadEntry {
@@ -32,50 +31,61 @@ export interface UploadEntry {
 const maxNesting = 3;
 const maxArchives = 40;
 
+/** The work in an upload, on any chapter. */
+interface UploadContents {
+  readonly works: readonly (SelectedWork | AlternativeWork)[];
+  readonly notes: readonly EntryNote[];
+  readonly hash: string;
+}
+
 /** Unpacks the entries of one upload, and selects the work in them. An unreadable entry doesn't affect the others. */
 export async function readUpload(
   entries: readonly UploadEntry[],
   catalog: ChapterCatalog,
-): Promise<{ works: SelectedWork[]; notes: EntryNote[]; uploadHash: string; otherChapters: OtherChapter[] }> {
+): Promise<UploadContents> {
+  const chapters = Object.keys(catalog.stubs);
   const fingerprints: string[] = [];
   const notes: EntryNote[] = [];
   const trees: UploadedFile[][] = [];
+  // An archive next to a chapter's folder may be an older version of it, and so is used only for the other chapters.
+  const spares: UploadedFile[][] = [];
   let archives = 0;
-  const visit = async (entry: number, prefix: string, stored: readonly StoredFile[], depth: number) => {
+  const visit = async (
+    entry: number,
+    prefix: string,
+    stored: readonly StoredFile[],
+    depth: number,
+    group = trees,
+  ) => {
     const unsafe = stored.find(({ path }) => /^\/|^[A-Za-z]:\/|(^|\/)\.\.(\/|$)/.test(path));
     if (unsafe) throw new SubmissionError(`Its path ${unsafe.path} points outside of it. ${packAdvice}`);
-    const tree = stored
-      .filter(({ path }) => !isToolPath(path) && !path.endsWith("/"))
-      .map((file) => ({ ...file, entry, label: prefix + file.path }));
-    trees.push(tree);
-    // A stray file, such as the .DS_Store that comes from opening a folder, doesn't make this another upload.
-    if (depth === 0)
-      for (const file of tree.filter(({ path }) => isSourcePath(path)))
-        fingerprints.push(await fingerprintFile(file));
-    // An archive next to a chapter's folder is most likely an older version of it.
-    const hasChapterFolder = tree.some(
-      ({ path }) =>
-        isSourcePath(path) && catalog.chapters.some((slug) => rankLocation(path, slug, catalog) < 2),
+    const tree = omitCourseFiles(stored.filter(({ path }) => !isToolPath(path) && !path.endsWith("/"))).map(
+      (file) => ({ ...file, entry, label: prefix + file.path, read: readOnce(file) }),
     );
-    for (const file of tree.filter(({ path }) => archiveExtension.test(path)).slice(0, maxArchives + 1)) {
-      if (hasChapterFolder) {
-        notes.push({
-          entry,
-          text: `Ignored ${file.label}, because the work is already unpacked next to it.`,
-          isIgnored: true,
-        });
-        continue;
-      }
+    group.push(tree);
+    const sources = tree.filter(({ path }) => isSourcePath(path));
+    // A stray file, such as the .DS_Store that comes from opening a folder, doesn't make this another upload.
+    if (depth === 0) for (const file of sources) fingerprints.push(await fingerprintFile(file));
+    const hasChapterFolder = sources.some(({ path }) =>
+      chapters.some((slug) => rankLocation(path, slug, catalog) < 2),
+    );
+    for (const file of tree)
       await attempt(entry, file.label, async () => {
+        if (archives > maxArchives || !(await mayBeArchive(file))) return;
         if (depth === maxNesting || ++archives > maxArchives)
           throw new SubmissionError(`There are too many archives inside of archives. ${packAdvice}`);
         const bytes = await readArchive(file);
         if (depth === 0) fingerprints.push(hashContent(bytes));
-        await visit(entry, `${file.label}/`, await listArchive(bytes), depth + 1);
+        await visit(
+          entry,
+          `${file.label}/`,
+          await listArchive(bytes),
+          depth + 1,
+          hasChapterFolder ? spares : group,
+        );
       });
-    }
   };
-  const attempt = async (entry: number, label: string, action: () => Promise<void>) => {
+  const attempt = async (entry: number, label: string, action: () => Promise<unknown>) => {
     try {
       await action();
     } catch (error) {
@@ -89,35 +99,41 @@ export async function readUpload(
   };
   for (const [entry, { name, isFolder, list }] of entries.entries())
     await attempt(entry, name, async () => visit(entry, isFolder ? `${name}/` : "", await list(), 0));
-  const selection = await selectFiles(trees, catalog);
-  const used = new Set(selection.works.flatMap(({ sources }) => sources));
-  for (const entry of entries.keys()) {
-    if (notes.some((note) => note.entry === entry && note.isFailure)) continue;
-    notes.push(...noteUnusedFiles(entry, trees.flat(), used));
-    const own = trees.flat().filter((file) => file.entry === entry);
-    if (own.some((file) => used.has(file))) notes.push(...noteOtherChapters(entry, own, catalog));
-  }
-  const uploadHash = hashUpload(fingerprints, trees.flat());
-  const otherChapters = await listOtherChapters(trees, catalog);
-  return { works: selection.works, notes: [...notes, ...selection.notes], uploadHash, otherChapters };
+  const first = await selectFiles(trees, catalog, chapters);
+  const found = first.works
+    .filter(({ edited, problem }) => edited.length > 0 || problem)
+    .map(({ chapter }) => chapter);
+  const second = await selectFiles(
+    spares,
+    catalog,
+    chapters.filter((slug) => !found.includes(slug)),
+  );
+  const selected = [
+    ...new Map([...first.works, ...second.works].map((work) => [work.chapter, work])).values(),
+  ];
+  const files = [...trees, ...spares].flat();
+  const used = new Set(selected.flatMap(({ sources }) => sources));
+  const works: (SelectedWork | AlternativeWork)[] = [...selected];
+  await attempt(0, "One of its files", async () =>
+    works.push(...(await findAlternatives(files, selected, catalog))),
+  );
+  for (const entry of entries.keys())
+    if (!notes.some((note) => note.entry === entry && note.isFailure))
+      notes.push(...noteUnusedFiles(entry, files, used));
+  return { works, notes: [...notes, ...first.notes, ...second.notes], hash: hashUpload(fingerprints, files) };
 }
 
-/** Returns the chapters that have work in the upload, but aren't being collected. It may be late work, or for another deadline. */
-async function listOtherChapters(
-  trees: readonly UploadedFile[][],
-  catalog: ChapterCatalog,
-): Promise<OtherChapter[]> {
-  const chapters = Object.keys(catalog.stubs).filter((slug) => !catalog.chapters.includes(slug));
-  // Several chapters may have a loose file's name, so only a chapter's own folder is evidence.
-  const isInChapter = ({ path }: UploadedFile) =>
-    chapters.some((slug) => rankLocation(path, slug, catalog) < 2);
-  const { works } = await selectFiles(
-    trees.map((tree) => tree.filter(isInChapter)),
-    { ...catalog, chapters },
-  );
-  return works
-    .filter(({ edited }) => edited.length > 0)
-    .map(({ chapter, files }) => ({ chapter, filesHash: hashFiles(files) }));
+/** A source file is looked at several times, and an archive only once. */
+function readOnce(file: StoredFile): StoredFile["read"] {
+  let bytes: ReturnType<StoredFile["read"]> | undefined;
+  return () => (file.size > maxSourceBytes ? file.read() : (bytes ??= file.read()));
+}
+
+/** An archive may have lost its ending. */
+async function mayBeArchive(file: UploadedFile): Promise<boolean> {
+  if (archiveExtension.test(file.path)) return true;
+  const isCandidate = file.isRegular && file.size <= maxSourceBytes && !isSourcePath(file.path);
+  return isCandidate && isArchive(await file.read());
 }
 
 /** Without the names of their files, all uploads that have no code would seem to be the same. */
@@ -148,26 +164,6 @@ async function readArchive(file: UploadedFile): Promise<Buffer> {
   return await file.read();
 }
 
-/** Names the other chapters that were packed along with the work, which may be late work for an earlier week. */
-function noteOtherChapters(
-  entry: number,
-  files: readonly UploadedFile[],
-  catalog: ChapterCatalog,
-): EntryNote[] {
-  const wanted = catalog.chapters.flatMap((slug) => [slug, ...listLayerSlugs(slug)]);
-  const numbers = Object.keys(catalog.stubs).flatMap((slug) => {
-    const paths = files.map(({ path }) => path).filter((path) => rankLocation(path, slug, catalog) === 0);
-    // `npm run pack` takes only what has changed. A whole folder has the protocol too, and may be nothing but stubs.
-    const isPacked = paths.some(isSourcePath) && !paths.some((path) => path.endsWith("/protocol.ts"));
-    return isPacked && !wanted.includes(slug) ? slug.slice(0, 2) : [];
-  });
-  if (numbers.length === 0) return [];
-  const text =
-    `Ignored the work on chapter ${formatNames(numbers)}, because this upload was collected for other chapters. ` +
-    "For it to count, the instructor has to name it in --chapters, and pass --times.";
-  return [{ entry, text, isIgnored: true }];
-}
-
 /** Says what an entry holds if none of it was used, and otherwise names the source files that were left next to it. */
 function noteUnusedFiles(entry: number, all: readonly UploadedFile[], used: Set<UploadedFile>): EntryNote[] {
   const files = all.filter((file) => file.entry === entry && !archiveExtension.test(file.path));
@@ -180,12 +176,12 @@ function noteUnusedFiles(entry: number, all: readonly UploadedFile[], used: Set<
       return [
         {
           entry,
-          text: `Ignored ${names}, because nothing in that upload belongs to the chapters being graded.`,
+          text: `Ignored ${names}, because nothing in that upload is an exercise file.`,
           isIgnored: true,
         },
       ];
     }
-    return [{ entry, text: `${contents}, so nothing in it belongs to the chapters being graded.` }];
+    return [{ entry, text: `${contents}, so it has no exercise file.` }];
   }
   const isLoose = ({ path }: UploadedFile) => posix.dirname(path) === "." && isSourcePath(path);
   const loose = files.filter(isLoose);

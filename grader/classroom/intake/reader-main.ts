@@ -3,15 +3,11 @@ import { lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { isAccessDenied } from "#support/file-problem.mjs";
-import { readCheckout } from "./read-checkout.ts";
+import type { EntryNote, GradescopeRecord } from "../store/download.ts";
+import { mapFiles } from "../store/hash.ts";
+import { type CheckoutWork, readCheckout } from "./read-checkout.ts";
 import { readUpload } from "./read-upload.ts";
-import type {
-  ExportEntry,
-  ExportListing,
-  GradescopeRecord,
-  ReaderRequest,
-  ReaderResult,
-} from "./reader-protocol.ts";
+import type { ExportEntry, ExportListing, ReaderRequest, ReaderResult } from "./reader-protocol.ts";
 import { permissionAdvice, SubmissionError } from "./select-files.ts";
 import { describeFile, listFolder, listZip, scanZip } from "./unpack.ts";
 
@@ -93,7 +89,7 @@ function parseGradescopeMetadata(text: string): GradescopeRecord[] {
 async function handle(request: ReaderRequest): Promise<ExportListing | ReaderResult> {
   if (request.type === "list") return await listExport();
   if (request.type === "checkout")
-    return await readCheckout("/entries/0", request.catalog, request.cutoffsMs, request.pushes);
+    return encode(await readCheckout("/entries/0", request.catalog, request.pushes));
   const entries = request.entries.map(({ name, isFolder, member }, index) => {
     const list = async () => {
       if (member === undefined)
@@ -105,14 +101,29 @@ async function handle(request: ReaderRequest): Promise<ExportListing | ReaderRes
     };
     return { name, isFolder, list };
   });
-  const { works, notes, uploadHash, otherChapters } = await readUpload(entries, request.catalog);
-  const described = works.map(({ sources, edited, ...work }) => {
-    const entries = new Set((edited.length > 0 ? edited : sources).map(({ entry }) => entry));
-    const text = `Its files for chapter ${work.chapter.slice(0, 2)} are unchanged stubs.`;
-    notes.push(...sources.filter(({ entry }) => !entries.has(entry)).map(({ entry }) => ({ entry, text })));
-    return { ...work, uploadHash, entries: [...entries] };
-  });
-  return { works: described, notes, uploadHash, otherChapters };
+  return encode(await readUpload(entries, request.catalog));
+}
+
+/** Lists each distinct file once, since the versions of some work have most of their files in common. */
+function encode(
+  contents: Pick<ReaderResult, "hash" | "newestMs"> & {
+    works: readonly CheckoutWork[];
+    notes: readonly EntryNote[];
+  },
+): ReaderResult {
+  const blobs = new Map<string, number>();
+  const works = contents.works.map(
+    ({ chapter, bytes, edited, sources = [], problem, alternative, commit, timeMs }) => ({
+      chapter,
+      files: mapFiles(bytes, (content) => blobs.getOrInsert(content.toString("base64"), blobs.size)),
+      entries: [...new Set((edited.length > 0 ? edited : sources).map(({ entry }) => entry))],
+      ...(problem && { problem }),
+      ...(alternative && { alternative }),
+      ...(commit && { commit }),
+      ...(timeMs !== undefined && { timeMs }),
+    }),
+  );
+  return { ...contents, works, blobs: [...blobs.keys()] };
 }
 
 handle(JSON.parse(readFileSync(0, "utf8")))

@@ -1,10 +1,17 @@
 /* The messages between intake and its confined reader, which handles one request and exits. */
-import type { ChapterCatalog, EntryNote } from "./select-files.ts";
+import type {
+  EntryNote,
+  GradescopeRecord,
+  StoredUpload,
+  StoredWork,
+  SubmittedFiles,
+} from "../store/download.ts";
+import type { ChapterCatalog } from "./select-files.ts";
 
 /** A top-level entry of an export. A checkout is a folder with a .git folder in it. */
 export interface ExportEntry {
   readonly name: string;
-  readonly kind: "file" | "folder" | "checkout" | "special";
+  readonly kind: StoredUpload["kind"];
   /** The entry's place, if the export is a zip archive. */
   readonly span?: ZipSpan;
 }
@@ -13,13 +20,6 @@ export interface ExportEntry {
 export interface ZipSpan {
   readonly first: number;
   readonly last: number;
-}
-
-/** A submission as Gradescope's metadata describes it. */
-export interface GradescopeRecord {
-  readonly entry: string;
-  readonly time: string;
-  readonly users: readonly { readonly name: string; readonly email: string; readonly sid: string }[];
 }
 
 /** The table of contents of an export. */
@@ -46,34 +46,23 @@ export type ReaderRequest =
   | {
       readonly type: "checkout";
       readonly catalog: ChapterCatalog;
-      readonly cutoffsMs: { readonly [chapter: string]: readonly (readonly number[])[] };
       readonly pushes: readonly { readonly commit: string; readonly timeMs: number }[];
     };
 
-/** One version of the work on a chapter. Only a checkout yields a commit and a time, and only an upload a hash. */
-export interface ReaderWork {
-  readonly chapter: string;
-  readonly files: { readonly [name: string]: string };
-  /** The indexes of the entries that the files came from. */
-  readonly entries: readonly number[];
-  readonly problem?: string;
-  readonly uploadHash?: string;
-  readonly commit?: string;
-  readonly timeMs?: number;
+/** One version of the work on a chapter. Only a checkout yields a commit and a time. */
+export interface ReaderWork extends Omit<StoredWork, "folder" | "code" | "names"> {
+  /** The index of each file in the result's `blobs`. */
+  readonly files: SubmittedFiles<number>;
 }
 
 /** The response to "upload" and "checkout". */
 export interface ReaderResult {
   readonly works: readonly ReaderWork[];
+  /** Each distinct file, in Base64. */
+  readonly blobs: readonly string[];
   readonly notes: readonly EntryNote[];
-  /** The hash that the works of an upload have, even if there are none. */
-  readonly uploadHash?: string;
-  /** The chapters that an upload has work on, but that weren't asked for. A checkout has no such list. */
-  readonly otherChapters?: readonly OtherChapter[];
-}
-
-/** A chapter's slug, and the result of `hashFiles` for the work on it. */
-export interface OtherChapter {
-  readonly chapter: string;
-  readonly filesHash: string;
+  /** A hash of an upload's source files and archives, or the ID of a checkout's newest commit. */
+  readonly hash: string;
+  /** The time of that commit, or of its push. */
+  readonly newestMs?: number;
 }

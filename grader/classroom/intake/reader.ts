@@ -3,7 +3,8 @@ import { Ajv, type ValidateFunction } from "ajv";
 import { bundleSandboxProgram } from "#engine/build/bundle-cache.mjs";
 import { listLayerSlugs } from "#engine/course/layers.ts";
 import { runConfined } from "#engine/runner/sandbox/confined.ts";
-import type { ExportListing, ReaderRequest, ReaderResult } from "./reader-protocol.ts";
+import { sum } from "#engine/runner/score.ts";
+import type { ExportListing, ReaderRequest, ReaderResult, ReaderWork } from "./reader-protocol.ts";
 import {
   maxSourceBytes,
   maxSourceFiles,
@@ -16,6 +17,7 @@ import {
 const text = { type: "string" };
 const hash = { ...text, pattern: "^[0-9a-f]{32,64}$" };
 const index = { type: "integer", minimum: 0 };
+const time = { type: "number", minimum: 0, maximum: Date.UTC(9999, 0) };
 const listOf = (items: object) => ({ type: "array", items });
 const objectOf = (required: object, optional: object = {}) => ({
   type: "object",
@@ -42,31 +44,32 @@ const isListing = ajv.compile<ExportListing>(
     ),
   }),
 );
-const files = { type: "object", additionalProperties: text, maxProperties: maxSourceFiles };
+const files = { type: "object", additionalProperties: index, maxProperties: 4 * maxSourceFiles };
 const isResult = ajv.compile<ReaderResult>(
   objectOf(
     {
       works: listOf(
         objectOf(
-          { chapter: text, files, entries: { ...listOf(index), minItems: 1 } },
-          {
-            problem: text,
-            uploadHash: { ...text, pattern: "^[0-9a-f]{64}$" },
-            commit: { ...text, pattern: "^[0-9a-f]{40,64}$" },
-            timeMs: { type: "number" },
-          },
+          { chapter: text, files, entries: listOf(index) },
+          { problem: text, alternative: text, commit: hash, timeMs: time },
         ),
       ),
+      blobs: listOf(text),
       notes: listOf(
         objectOf(
           { entry: index, text },
           { chapter: text, isFailure: { type: "boolean" }, isIgnored: { type: "boolean" } },
         ),
       ),
+      hash,
     },
-    { uploadHash: hash, otherChapters: listOf(objectOf({ chapter: text, filesHash: hash })) },
+    { newestMs: time },
   ),
 );
+
+/** These bound the work that one upload can cause outside the sandbox, across all of its versions. */
+const maxTotalBytes = 300e6;
+const maxAlternatives = 200;
 
 const failures = {
   time: "Reading it took too long.",
@@ -121,28 +124,38 @@ export async function readConfined(
 /** Returns true if a well-formed result also obeys the limits, and claims only what the request allows. */
 export function isPlausible(
   request: Exclude<ReaderRequest, { type: "list" }>,
-  { works, notes, otherChapters = [] }: ReaderResult,
+  { works, blobs, notes }: ReaderResult,
 ): boolean {
   const isCheckout = request.type === "checkout";
   const isEntry = (entry: number) => entry < (isCheckout ? 1 : request.entries.length);
-  const isTimeAllowed = (timeMs: number | undefined) => {
-    if (!isCheckout || timeMs === undefined) return !isCheckout && timeMs === undefined;
-    if (request.pushes.length > 0) return request.pushes.some((push) => push.timeMs === timeMs);
-    return timeMs >= 0 && timeMs < Date.UTC(9999, 0);
+  const isTimeAllowed = ({ timeMs, files, alternative }: ReaderWork) => {
+    if (!isCheckout) return timeMs === undefined;
+    // Neither of these counts unless the instructor says so.
+    if (alternative || Object.keys(files).length === 0) return true;
+    return request.pushes.length > 0
+      ? request.pushes.some((push) => push.timeMs === timeMs)
+      : timeMs !== undefined;
   };
+  const sizes = works.map(({ files }) =>
+    sum(Object.values(files).map((i) => 0.75 * (blobs[i]?.length ?? Infinity))),
+  );
+  const selected = works.filter(({ alternative }) => !alternative).map(({ chapter }) => chapter);
+  const alternatives = Map.groupBy(
+    works.filter(({ alternative }) => alternative),
+    ({ chapter }) => chapter,
+  );
   return (
     notes.every(({ entry }) => isEntry(entry)) &&
-    otherChapters.length <= Object.keys(request.catalog.stubs).length &&
-    otherChapters.every(({ chapter }) => Object.hasOwn(request.catalog.stubs, chapter)) &&
+    (isCheckout || new Set(selected).size === selected.length) &&
+    alternatives.values().every(({ length }) => length <= maxAlternatives) &&
+    sum(sizes) <= maxTotalBytes &&
     works.every(
-      ({ chapter, files, entries, timeMs }) =>
-        request.catalog.chapters.includes(chapter) &&
-        works.filter((other) => other.chapter === chapter).length <=
-          1 + (isCheckout ? (request.cutoffsMs[chapter]?.flat().length ?? 0) : 0) &&
-        entries.every(isEntry) &&
-        isTimeAllowed(timeMs) &&
-        Object.keys(files).every((name) => isSubmittedName(chapter, name)) &&
-        Object.values(files).join("").length <= maxSourceBytes,
+      (work, index) =>
+        Object.hasOwn(request.catalog.stubs, work.chapter) &&
+        work.entries.every(isEntry) &&
+        isTimeAllowed(work) &&
+        Object.keys(work.files).every((name) => isSubmittedName(work.chapter, name)) &&
+        (sizes[index] as number) <= (1 + listLayerSlugs(work.chapter).length) * maxSourceBytes,
     )
   );
 }

@@ -10,6 +10,7 @@ import { folders } from "#engine/course/paths.ts";
 import { decodeText } from "#support/decode-text.ts";
 import { isAccessDenied } from "#support/file-problem.mjs";
 import { foldFileName } from "#support/fold-file-name.ts";
+import type { EntryNote, SubmittedFiles } from "../store/download.ts";
 import { hashStub, releasedStubs } from "./released-stubs.ts";
 
 /** A file in a folder, an archive or a commit. Its content isn't read until `read` is called. */
@@ -26,7 +27,7 @@ export interface UploadedFile {
   read(): Buffer | Promise<Buffer>;
 }
 
-/** The chapters to look for, and the stubs of every chapter by slug and file name. */
+/** The chapters that a loose file most likely belongs to, and the stubs of every chapter by slug and file name. */
 export interface ChapterCatalog {
   readonly chapters: readonly string[];
   readonly stubs: { readonly [slug: string]: { readonly [name: string]: string } };
@@ -37,24 +38,15 @@ export interface ChapterCatalog {
 /** The work on one chapter. If it has neither files nor a problem, the submission had only unchanged stubs. */
 export interface SelectedWork {
   readonly chapter: string;
-  readonly files: { readonly [name: string]: string };
+  readonly files: SubmittedFiles;
+  /** The same files, as they were handed in. */
+  readonly bytes: SubmittedFiles<Buffer>;
   /** The submission's exercise and helper files, including unchanged stubs. */
   readonly sources: readonly UploadedFile[];
   /** The sources that `files` came from. */
   readonly edited: readonly UploadedFile[];
   /** The reason why the work can't be graded. */
   readonly problem?: string;
-}
-
-/** A remark about one entry. A failure means that the entry couldn't be read at all. */
-export interface EntryNote {
-  readonly entry: number;
-  readonly text: string;
-  /** The chapter whose work it concerns, unless it concerns the whole entry. */
-  readonly chapter?: string;
-  readonly isFailure?: boolean;
-  /** Whether the note names files that aren't graded, in which case the student's feedback repeats it. */
-  readonly isIgnored?: boolean;
 }
 
 /** An error in a submission. Its message is addressed to the student. */
@@ -72,7 +64,7 @@ export const packAdvice = "Create the archive with `npm run pack`.";
 export const permissionAdvice = "Whoever grades the class needs permission to read it.";
 
 const misnamedSource = /\.([cm]?js|[cm]ts|[jt]sx|ts\.(bak|orig))$/i;
-const toolFolders = new Set(["node_modules", ".git", "__macosx", folders.state]);
+const toolFolders = new Set(["node_modules", "node_modules.zip", ".git", "__macosx", folders.state]);
 const courseFolders = new Set<string>([folders.grader, folders.lib, folders.chapters]);
 
 /** Returns true for a path that a tool created, and that never holds a student's code. */
@@ -87,6 +79,43 @@ export function isSourcePath(path: string): boolean {
   return /\.ts(\.txt)?$/.test(name) && !ungradedFileName.test(name) && !isToolPath(path);
 }
 
+/** Returns true if the path may be a source file under any name, such as "ring.ts~", "ring.js" or "ring". */
+export const mayHoldCode = (path: string): boolean =>
+  /\.[cm]?[jt]sx?(\W|$)|\.txt$|^[^.]*$/i.test(posix.basename(path)) && !isToolPath(path);
+
+/** Leaves out the course's own folders, if the files include a whole workbook. */
+export function omitCourseFiles<File extends { readonly path: string }>(files: readonly File[]): File[] {
+  const listRoots = (name: string) =>
+    new Set(files.flatMap(({ path }) => new RegExp(`^(|.*?/)${name}/`).exec(path)?.[1] ?? []));
+  const roots = [...listRoots(folders.grader).intersection(listRoots(folders.exercises))];
+  const prefixes = roots.flatMap((root) =>
+    [...courseFolders, folders.solutions].map((name) => `${root}${name}/`),
+  );
+  return files.filter(({ path }) => !prefixes.some((prefix) => path.startsWith(prefix)));
+}
+
+/** Returns true if a text is a chapter's stub, in this release or an earlier one. */
+export function isStub(
+  { stubs, releasedStubs }: ChapterCatalog,
+  chapter: string,
+  name: string,
+  text: string,
+): boolean {
+  const stub = stubs[chapter]?.[name];
+  return (
+    stub !== undefined && (text === stub || Boolean(releasedStubs?.includes(hashStub(chapter, name, text))))
+  );
+}
+
+/** Returns the names of the files in its own folder that a source file may import. */
+export function listHelperNames(text: string): string[] {
+  const names = Array.from(
+    text.matchAll(/["']\.\/([A-Za-z0-9-]{1,100})(?:\.ts)?["']/g),
+    ([, name]) => `${name}.ts`,
+  );
+  return names.filter((name) => !ungradedFileName.test(name));
+}
+
 /** Reads the stubs of all chapters, because a loose file may belong to one that isn't being graded. */
 export function readChapterCatalog(root: string, chapters: readonly string[]): ChapterCatalog {
   const readGradedStubs = (slug: string) =>
@@ -98,10 +127,13 @@ export function readChapterCatalog(root: string, chapters: readonly string[]): C
 /**
  * Selects the work on each chapter of which the submission has an exercise file. Each of `trees` holds the files of
  * one folder or archive. Several trees are merged, unless they have different versions of a file.
+ *
+ * @param chapters The chapters to look for.
  */
 export async function selectFiles(
   trees: readonly (readonly UploadedFile[])[],
   catalog: ChapterCatalog,
+  chapters = catalog.chapters,
 ): Promise<{ works: SelectedWork[]; notes: EntryNote[] }> {
   const wanted = catalog.chapters.flatMap((chapter) => [chapter, ...listLayerSlugs(chapter)]);
   const selector = new FileSelector({ ...catalog, chapters: wanted });
@@ -116,7 +148,7 @@ export async function selectFiles(
   };
   const works: SelectedWork[] = [];
   const notes: EntryNote[] = [];
-  for (const chapter of catalog.chapters) {
+  for (const chapter of chapters) {
     const work = await selector.selectChapter(sourceTrees, chapter);
     if (work.sources.length > 0) works.push(await addLayerWork(work, selectLayer));
     const homes = new Set(work.sources.map(getFolder));
@@ -142,7 +174,8 @@ async function addLayerWork(
     const sources = [...result.sources, ...found.sources];
     if (found.problem) return { ...found, chapter: work.chapter, sources };
     const files = { ...result.files, ...toLayerFiles(layer, found.files) };
-    result = { ...work, files, sources, edited: [...result.edited, ...found.edited] };
+    const bytes = { ...result.bytes, ...toLayerFiles(layer, found.bytes) };
+    result = { ...work, files, bytes, sources, edited: [...result.edited, ...found.edited] };
   }
   return result;
 }
@@ -178,6 +211,7 @@ class FileSelector {
   readonly notes: EntryNote[] = [];
   readonly #catalog: ChapterCatalog;
   readonly #texts = new Map<UploadedFile, string>();
+  readonly #bytes = new Map<string, Buffer>();
   #bytesRead = 0;
 
   constructor(catalog: ChapterCatalog) {
@@ -189,6 +223,7 @@ class FileSelector {
     const sources: UploadedFile[] = [];
     const edited: UploadedFile[] = [];
     const files = new Map<string, string>();
+    this.#bytesRead = 0;
     try {
       for (const tree of trees) await this.#findExerciseFiles(tree, chapter, sources);
       const homes = new Set(sources.map(getFolder));
@@ -208,8 +243,7 @@ class FileSelector {
         if (text === undefined) continue;
         files.set(name, text);
         edited.push(...versions.filter((file) => this.#texts.get(file) === text));
-        for (const [, imported = ""] of text.matchAll(/["']\.\/([A-Za-z0-9-]{1,100})(?:\.ts)?["']/g))
-          if (!ungradedFileName.test(`${imported}.ts`)) names.add(`${imported}.ts`);
+        for (const imported of listHelperNames(text)) names.add(imported);
         if (names.size > maxSourceFiles)
           throw new SubmissionError(
             `The work imports more than ${maxSourceFiles} files. Combine some of them.`,
@@ -217,10 +251,11 @@ class FileSelector {
       }
       const unused = siblings.filter((file) => !isLoose(file) && !this.#texts.has(file));
       this.noteIgnored(unused, "because only exercise files and the files that they import are graded", 8);
-      return { chapter, files: Object.fromEntries(files), sources, edited };
+      const bytes = [...files].map(([name, text]) => [name, this.#bytes.get(text)]);
+      return { chapter, files: Object.fromEntries(files), bytes: Object.fromEntries(bytes), sources, edited };
     } catch (error) {
       if (!(error instanceof SubmissionError)) throw error;
-      return { chapter, files: {}, sources, edited: [], problem: error.message };
+      return { chapter, files: {}, bytes: {}, sources, edited: [], problem: error.message };
     }
   }
 
@@ -239,16 +274,12 @@ class FileSelector {
     for (const file of matches.filter((match) => rank(match) === best)) {
       if (found.push(file) > maxSourceFiles)
         throw new SubmissionError(`There are more than ${maxSourceFiles} exercise files. ${packAdvice}`);
-      const owner = best === looseRank ? await this.#findOwner(file) : chapter;
-      if (owner === chapter) continue;
-      found.pop();
-      if (!this.#catalog.chapters.includes(owner))
-        this.noteIgnored([file], `because it belongs to chapter ${owner.slice(0, 2)}`);
+      if (best === looseRank && !(await this.#belongsTo(file, chapter))) found.pop();
     }
   }
 
-  /** Returns the chapter of a loose file. Several chapters have a server.ts, so the name alone may not identify it. */
-  async #findOwner(file: UploadedFile): Promise<string> {
+  /** Returns whether a loose file is a chapter's. Several chapters have a server.ts, so the name alone may not say. */
+  async #belongsTo(file: UploadedFile, chapter: string): Promise<boolean> {
     const { chapters, stubs } = this.#catalog;
     const findStub = (slug: string) =>
       Object.entries(stubs[slug] ?? {}).find(([name]) => isNamedLike(file, name));
@@ -267,20 +298,17 @@ class FileSelector {
       (slug: string) => chapters.includes(slug),
     ])
       if (owners.some(isLikely)) owners = owners.filter(isLikely);
-    if (owners.length > 1 && owners.some((slug) => chapters.includes(slug)))
+    if (owners.length > 1 && owners.includes(chapter) && chapters.includes(chapter))
       throw new SubmissionError(`${file.label} could belong to ${owners.join(" or ")}. ${packAdvice}`);
-    return owners[0] as string;
+    return owners.length === 1 && owners[0] === chapter;
   }
 
   /** Returns the one edited version of a file, or undefined if there is none. */
   async #mergeVersions(versions: readonly UploadedFile[], name: string, chapter: string) {
-    const { stubs, releasedStubs = [] } = this.#catalog;
-    const stub = stubs[chapter]?.[name];
     const edited = new Map<string, UploadedFile>();
     for (const file of versions) {
       const text = await this.#read(file);
-      const isEarlierStub = stub !== undefined && releasedStubs.includes(hashStub(chapter, name, text));
-      if (text !== stub && !isEarlierStub) edited.set(text, file);
+      if (!isStub(this.#catalog, chapter, name, text)) edited.set(text, file);
     }
     const [first, second] = edited.values();
     if (first && second)
@@ -306,7 +334,9 @@ class FileSelector {
     this.#bytesRead += file.size;
     let text: string;
     try {
-      text = decodeText(await file.read());
+      const bytes = await file.read();
+      text = decodeText(bytes);
+      this.#bytes.set(text, bytes);
     } catch (error) {
       const advice = isAccessDenied(error) ? permissionAdvice : packAdvice;
       throw new SubmissionError(`${file.label} can't be read (${(error as Error).message}). ${advice}`);

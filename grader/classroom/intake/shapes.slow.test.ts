@@ -10,10 +10,10 @@ import { readPristineStubs } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { packWork } from "#engine/course/work-archive.ts";
 import { createTestFolder, type TestFiles, writeFiles } from "#support/test-folder.ts";
-import type { Student } from "../gradebook/roster.ts";
+import type { Student } from "../settings/roster.ts";
 import { createTar, createZip } from "../write-archives.ts";
+import type { TestIntake } from "./test-exports.ts";
 import { convertToZip64, describeConfined, describeRows, nest, readExports } from "./test-exports.ts";
-import type { Intake } from "./types.ts";
 
 const ch01 = "01-first-node";
 const ch05 = "05-partitioning";
@@ -184,8 +184,12 @@ const shapes: Shape[] = [
     { ...nest("old", { [hashPath]: arrow }), ...nest("new", { [hashPath]: hash }) },
     /two different versions.*old\/exercises.*new\/exercises/,
   ),
-  archived("untouched-clone", { ...stubs, [`solutions/${ch05}/hash.ts`]: hash }, /unchanged stubs/),
-  archived("javascript", { "hash.js": hash }, /It has only hash\.js/),
+  archived(
+    "untouched-clone",
+    { ...stubs, [`solutions/${ch05}/hash.ts`]: hash },
+    /would earn more .* with untouched-clone.zip\/solutions/,
+  ),
+  archived("javascript", { "hash.js": hash }, /would earn more .*hash\.js as hash\.ts/),
   ["rar", { "rar.rar": "Rar!\x1a\x07" }, /rar\.rar can't be read\. It is in RAR format/],
   [
     "seven",
@@ -198,7 +202,7 @@ const shapes: Shape[] = [
 
 describeConfined("a class in many shapes", () => {
   const folder = createTestFolder();
-  let intake: Intake;
+  let intake: TestIntake;
 
   beforeAll(async () => {
     const students = shapes.map(([login, , , student]) => ({ login, name: login, ...student }));
@@ -216,12 +220,12 @@ describeConfined("a class in many shapes", () => {
   test.each(shapes.map(([login, , expected = both]) => [login, expected] as const))(
     "%s",
     (login, expected) => {
-      const candidates = intake.candidates.filter(({ submitter }) => submitter === login);
-      const files = candidates.flatMap(({ chapter, files }) => Object.entries(nest(chapter, files)));
+      const submissions = intake.submissions.filter(({ submitter }) => submitter === login);
+      const files = submissions.flatMap(({ chapter, files }) => Object.entries(nest(chapter, files)));
       if (expected instanceof RegExp) {
         expect(files).toEqual([]);
-        expect(intake.rejections.find(({ submitter }) => submitter === login)?.reason).toMatch(expected);
-        expect(describeRows(intake, login)).toMatch(/^rejected/);
+        expect(intake.describeDoubts(login)).toMatch(expected);
+        expect(describeRows(intake, login)).toMatch(/^rejected|the mark is held if/);
       } else {
         expect(files.sort(), describeRows(intake, login)).toEqual(Object.entries(expected).sort());
         expect(describeRows(intake, login)).not.toMatch(/^rejected/m);
@@ -235,14 +239,14 @@ describeConfined("a class in many shapes", () => {
     expect(describeRows(intake, "left")).toBe("ignored left: The student has dropped the class.");
     expect(describeRows(intake, undefined)).toContain("rejected stranger.zip: stranger isn't a login");
     expect(describeRows(intake, "canvas-two-zips")).toMatch(/^merged .*\nmerged /);
-    expect(describeRows(intake, "wei")).toMatch(/^taken wei: .*\nignored wei.zip: .* unchanged stubs/);
+    expect(describeRows(intake, "wei")).toMatch(/^taken wei: .*\n\w+ wei.zip: .* unchanged stubs/);
     expect(describeRows(intake, "canvas-helper")).toContain("ignored x_21_3_report.pdf");
     expect(describeRows(intake, "with-backup")).toContain("Ignored with-backup.zip/exercises copy/");
   });
 
   test("a path that is named after a student is that student's submission", async () => {
-    const { candidates, rows } = await readExports([join(folder, "book.zip")], ["book"]);
-    expect([candidates.length, rows.length]).toEqual([2, 1]);
+    const { submissions, rows } = await readExports([join(folder, "book.zip")], ["book"]);
+    expect([submissions.length, rows.length]).toEqual([2, 1]);
   });
 
   test("a comment with an arrow between an arrow and its body compiles", () => {
@@ -257,13 +261,21 @@ describeConfined("a class in many shapes", () => {
   });
 });
 
-describeConfined("the hash of an upload", () => {
-  const hashUpload = async (upload: TestFiles) => {
-    const folder = writeFiles(createTestFolder(), upload);
-    return (await readExports([folder], ["ada"], { chapters: [ch01] })).candidates[0]!.origin.uploadHash;
-  };
+describeConfined("an upload", () => {
+  const read = (upload: TestFiles) =>
+    readExports([writeFiles(createTestFolder(), upload)], ["ada"], { chapters: [ch01] });
+  const hashUpload = async (upload: TestFiles) => (await read(upload)).uploads[0]!.hash;
 
-  test("ignores stray files in a folder", async () => {
+  test("is stored byte for byte, and read as Node would read it", async () => {
+    const bytes = Buffer.concat([Buffer.from("// Zoë\n", "latin1"), Buffer.from(server)]);
+    const [submission] = (await read({ "ada/server.ts": bytes })).submissions;
+    expect([submission?.bytes, submission?.files]).toEqual([
+      { "server.ts": bytes },
+      { "server.ts": bytes.toString() },
+    ]);
+  });
+
+  test("has a hash that ignores stray files in a folder", async () => {
     const stray = { ".DS_Store": "icons", "notes.txt": "Looks fine." };
     expect(await hashUpload(nest("ada", { ...work, ...stray }))).toBe(await hashUpload(nest("ada", work)));
   });
@@ -271,7 +283,7 @@ describeConfined("the hash of an upload", () => {
   test.each<[string, (files: TestFiles) => TestFiles]>([
     ["an archive", (files) => ({ "ada.tar": createTar(files) })],
     ["a folder", (files) => nest("ada", files)],
-  ])("of %s covers the chapters that aren't being graded", async (_, wrap) => {
+  ])("that is %s has a hash that covers the chapters that aren't being graded", async (_, wrap) => {
     const upload = wrap({ ...work, [hashPath]: `${hash}// 1` });
     const original = await hashUpload(upload);
     expect(await hashUpload(upload)).toBe(original);

@@ -1,31 +1,33 @@
 /* Reads the file behind `--times`. Neither Canvas's nor Moodle's export of files says when they were submitted. */
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { listChapters } from "#engine/course/chapters.ts";
-import { readLimitedTextFile } from "#support/text-file.ts";
+import { readUnicodeFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
-import { isTimeZone } from "../gradebook/class-time.ts";
-import { getChapterSlug, isInstallment } from "../gradebook/columns.ts";
-import { answersTo, isSameName, type Submitter } from "../gradebook/roster.ts";
+import { getChapterSlug, isInstallment } from "../settings/columns.ts";
+import { findSubmitter, isSameName, type Roster } from "../settings/roster.ts";
+import {
+  type DownloadTable,
+  emptyTable,
+  type MoodleParticipant,
+  type TimeRecord,
+  type TimeSpan,
+} from "../store/download.ts";
+import { isTimeZone } from "../tables/class-time.ts";
 import { readTable, type TableFormat, type TableRow } from "../tables/read-table.ts";
 import { createTimeReader } from "../tables/read-time.ts";
-import { type CanvasSubmission, parseCanvasSubmissions } from "./canvas-submissions.ts";
-import type { IntakeOptions, MoodleParticipant } from "./types.ts";
+import { parseCanvasSubmissions } from "./canvas-submissions.ts";
 
-/** A row of our own format. With a commit it records a push, and without a chapter it applies to all of them. */
-export interface TimeRecord {
-  /** A row names either a submitter, or the folder of a repository. */
-  readonly submitter: string | undefined;
-  readonly repository: string | undefined;
-  readonly chapter: string | undefined;
-  readonly commit: string | undefined;
-  readonly timeMs: number;
-}
-
-/** The contents of a times file. At most one of the lists isn't empty. */
-export interface SubmissionTimes {
-  readonly records: readonly TimeRecord[];
-  readonly moodle: readonly MoodleParticipant[];
-  readonly canvas: readonly CanvasSubmission[];
+/** What reading a file of times depends on. */
+export interface TimesOptions {
+  readonly root: string;
+  readonly exports: readonly string[];
+  readonly roster: Roster;
+  /** The class's IANA time zone, in which the times of `timesFile` are by default. */
+  readonly classTimeZone?: string | undefined;
+  /** The value of `--times`: our own CSV format, Moodle's grading worksheet, or JSON from Canvas's Submissions API. */
+  readonly timesFile?: string | undefined;
+  /** The value of `--time-zone`. */
+  readonly timeZone?: string | undefined;
 }
 
 const worksheetFormat: TableFormat = {
@@ -48,51 +50,38 @@ const formatAdvice =
   "Moodle's grading worksheet (in English) and JSON from Canvas's Submissions API work too.";
 
 /** Reads and validates `timesFile`, if there is one. Throws a `UsageError` for any invalid time or unknown name. */
-export function readTimes(
-  options: Omit<IntakeOptions, "getDeadline">,
-  submitters: readonly Submitter[],
-): SubmissionTimes {
+export function readTimes(options: TimesOptions, column: string): DownloadTable {
   const { timesFile: path, timeZone = options.classTimeZone, exports } = options;
-  const none = { records: [], moodle: [], canvas: [] };
   if (path === undefined && options.timeZone !== undefined)
     throw new UsageError("--time-zone applies only to a file of times. Pass that with --times=FILE.");
-  if (path === undefined) return none;
+  if (path === undefined) return emptyTable;
   if (!existsSync(path)) throw new UsageError(`--times: ${path} doesn't exist.`);
   if (!isTimeZone(timeZone ?? "UTC"))
     throw new UsageError(
       `The time zone "${timeZone}" is unknown. Pass one such as --time-zone=Europe/Berlin.`,
     );
   // Canvas's API says a few kilobytes about each submission.
-  const text = readLimitedTextFile(path, 100);
+  const text = readUnicodeFile(path, 100);
   const table = /^\s*(\{|\[\s*[[\]{])/.test(text) ? undefined : readTable(text, path, formats, formatAdvice);
   const zone = table?.skipped.find(({ name }) => /zone|offset|^tz$/i.test(name));
   if (zone)
     throw new UsageError(
       `${path} has a column "${zone.name}", which wouldn't be read. Remove it, and pass --time-zone or give each time an offset.`,
     );
+  const none = { ...emptyTable, modifiedMs: statSync(path).mtimeMs };
   if (table && table.format !== worksheetFormat)
-    return { ...none, records: parseRecords(table.rows, path, submitters, { ...options, timeZone }) };
+    return { ...none, records: parseRecords(table.rows, path, column, { ...options, timeZone }) };
   if (exports.length > 1)
     throw new UsageError(`${path} describes one assignment, so pass only that assignment's export with it.`);
   if (table) return { ...none, moodle: parseWorksheet(table.rows, path, timeZone) };
   return { ...none, canvas: parseCanvasSubmissions(text, path) };
 }
 
-/** Returns the records that apply to an entry. */
-export function listTimeRecords(
-  { records }: SubmissionTimes,
-  entry: { readonly name: string; readonly submitter: Submitter },
-): TimeRecord[] {
-  return records.filter(
-    ({ submitter, repository }) => submitter === entry.submitter.name || repository === entry.name,
-  );
-}
-
 function parseRecords(
   rows: readonly TableRow[],
   path: string,
-  submitters: readonly Submitter[],
-  { roster, root, timeZone }: Pick<IntakeOptions, "roster" | "root" | "timeZone">,
+  column: string,
+  { roster, root, timeZone }: TimesOptions,
 ): TimeRecord[] {
   // The date may have a column of its own, whether or not the time repeats it.
   const joinTime = ({ cells: { date = "", time = "" } }: TableRow) =>
@@ -100,11 +89,12 @@ function parseRecords(
   const readTime = createTimeReader(rows.map(joinTime), { timeZone });
   const chapters = listChapters(root);
   const records: TimeRecord[] = [];
+  const stated = new Map<string, number>();
   for (const row of rows) {
     const { login = "", repository, chapter, commit } = row.cells;
     const invalid = (problem: string) => new UsageError(`${path}:${row.line} ${problem}.`);
-    if (roster.dropped.some((student) => isSameName(student.login, login))) continue;
-    const submitter = submitters.find((candidate) => answersTo(candidate, login))?.name;
+    const { login: dropped } = roster.dropped.find((student) => isSameName(student.login, login)) ?? {};
+    const submitter = findSubmitter(roster, login, column)?.name ?? dropped;
     if (repository !== undefined && !commit) throw invalid("has a repository, but no commit");
     if (submitter === undefined && repository === undefined)
       throw invalid(`names ${JSON.stringify(login)}, who isn't on the roster`);
@@ -125,11 +115,9 @@ function parseRecords(
         `names the installment ${chapter}. Write ${getChapterSlug(chapter)}, and give each week's export its own file of times`,
       );
     if (chapter && !slug) throw invalid(`has the unknown chapter ${JSON.stringify(chapter)}`);
-    const conflicts = (other: TimeRecord) =>
-      other.submitter === submitter && other.chapter === slug && !other.commit && other.timeMs !== timeMs;
-    if (!commit && records.some(conflicts))
+    if (!commit && stated.getOrInsert(`${submitter} ${slug}`, timeMs) !== timeMs)
       throw invalid(`has a second time for ${submitter}. Keep only one`);
-    records.push({ submitter, repository, chapter: slug, commit, timeMs });
+    records.push({ login, repository, chapter: slug, commit, timeMs });
   }
   return records;
 }
@@ -174,7 +162,8 @@ function parseWorksheet(
       timeMs: modified === undefined ? undefined : Date.parse(modified),
       status: statuses.find(([start]) => status.toLowerCase().startsWith(start.toLowerCase()))?.[1],
       extension: readTime(findRemark(/^Extension granted until:?\s*(.+)/i)),
-      lateness: parseLateness(findRemark(/^(.+) late$/i)),
+      lateness: parseSpan(findRemark(/^(.+) late$/i)),
+      overdue: parseSpan(findRemark(/overdue by:?\s*(.+)/i)),
       maxGrade: Number(record["maximum grade"]?.normalize("NFKC").replace(",", ".")) || undefined,
     };
   });
@@ -190,12 +179,12 @@ const statuses = [
 const unitSeconds = Object.entries({ year: 31_536_000, day: 86_400, hour: 3600, min: 60, sec: 1 });
 
 /** Moodle's `format_time` prints the largest unit that isn't zero and the one after it, and drops the rest. */
-function parseLateness(text: string | undefined): MoodleParticipant["lateness"] {
+function parseSpan(text: string | undefined): TimeSpan | undefined {
   if (text === undefined) return undefined;
   const seconds = unitSeconds.map(
     ([unit, size]) => size * Number(new RegExp(`(\\d+) ${unit}`, "i").exec(text)?.[1] ?? 0),
   );
   const [, precision = 1] = unitSeconds[seconds.findIndex(Boolean) + 1] ?? [];
   const minMs = 1000 * seconds.reduce((total, part) => total + part);
-  return { text, minMs, maxMs: minMs + 1000 * precision };
+  return { minMs, maxMs: minMs + 1000 * precision };
 }

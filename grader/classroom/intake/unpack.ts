@@ -6,11 +6,12 @@ import { isUtf8 } from "node:buffer";
 import { lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
-import { constants, createGunzip, gunzipSync } from "node:zlib";
+import { promisify } from "node:util";
+import { constants, crc32, createGunzip, gunzipSync } from "node:zlib";
 import { type EntryData, Parser } from "tar";
-import { fromBufferPromise, getFileNameLowLevel, openPromise } from "yauzl";
+import { fromBufferPromise, getFileNameLowLevel, openPromise, type ZipFile } from "yauzl";
 import type { ZipSpan } from "./reader-protocol.ts";
-import { isSourcePath, isToolPath, maxSourceBytes, packAdvice, SubmissionError } from "./select-files.ts";
+import { isToolPath, maxSourceBytes, packAdvice, SubmissionError } from "./select-files.ts";
 
 /** A file in a folder or archive, before it is assigned to an entry. */
 export interface StoredFile {
@@ -23,6 +24,7 @@ export interface StoredFile {
 /** The limits leave room for a whole workbook with its node_modules, which students do upload. */
 export const maxArchiveBytes = 200e6;
 const maxUnpackedBytes = 1e9;
+const maxPaddingBytes = 10e6;
 const maxEntries = 100_000;
 const maxFolderDepth = 32;
 
@@ -83,6 +85,10 @@ export async function listArchive(bytes: Buffer): Promise<StoredFile[]> {
   return await listTar(Readable.from([inner]).pipe(createGunzip({ chunkSize: 1 << 20 })));
 }
 
+/** Returns true if some bytes start like a zip archive or a compressed one. */
+export const isArchive = (bytes: Buffer): boolean =>
+  isGzip(bytes) || bytes.toString("hex", 0, 4) === "504b0304";
+
 const isGzip = (bytes: Buffer) => bytes.toString("hex", 0, 2) === "1f8b";
 
 /** Lists the files in a student's zip archive, or in one submission's part of the export at a path. */
@@ -94,7 +100,8 @@ export async function listZip(source: Buffer | string, span?: ZipSpan): Promise<
 
 /**
  * Yields a zip archive's files, each with the offset of its record in the central directory. yauzl stops decompressing
- * an entry that outgrows its declared size, so `size` is reliable.
+ * an entry that outgrows its declared size, so `size` is reliable. It checks no checksum, and the format has none for the names
+ * or their number, so those are compared with the rest of the archive.
  */
 export async function* scanZip(
   source: Buffer | string,
@@ -112,9 +119,16 @@ export async function* scanZip(
     const { fileNameRaw: raw, generalPurposeBitFlag: flags, extraFields, externalFileAttributes } = entry;
     // macOS writes UTF-8 without setting the flag for it, and Windows PowerShell 5.1 writes backslashes.
     const name = isUtf8(raw) ? raw.toString() : getFileNameLowLevel(flags, raw, extraFields, false);
+    if (!span && !isToolPath(name)) {
+      const { fileName } = await zip.readLocalFileHeaderPromise(entry);
+      if (normalizePath(fileName.toString("latin1")) !== normalizePath(raw.toString("latin1")))
+        throw new Error(`its directory and its contents disagree about the name ${name}`);
+    }
     const read = async () => {
       if (entry.isEncrypted()) throw new Error("it is protected by a password");
-      return Buffer.concat(await (await zip.openReadStreamPromise(entry)).toArray());
+      const bytes = Buffer.concat(await (await zip.openReadStreamPromise(entry)).toArray());
+      if (crc32(bytes) !== entry.crc32) throw new Error(`the checksum of ${name} is wrong`);
+      return bytes;
     };
     // The top four bits of the attributes hold the Unix file type, and 0o12 is S_IFLNK.
     const isRegular = externalFileAttributes >>> 28 !== 0o12;
@@ -122,6 +136,15 @@ export async function* scanZip(
     if (offset === span?.last) return;
     offset = Number(zip.readEntryCursor);
   }
+  if (!(await isEndOfDirectory(zip, offset)))
+    throw new Error("its directory doesn't end after its last file");
+}
+
+async function isEndOfDirectory(zip: ZipFile, offset: number): Promise<boolean> {
+  // yauzl's own version with a promise calls the wrong method.
+  const stream = await promisify(zip.openReadStreamLowLevel).call(zip, offset, 4, 0, 4, false, null);
+  // These are the signatures of the records that can follow it.
+  return /^504b(0505|0506|0606)$/.test(Buffer.concat(await stream.toArray()).toString("hex"));
 }
 
 const normalizePath = (path: string) => path.replaceAll("\\", "/").replace(/^(\.\/)+/, "");
@@ -136,7 +159,7 @@ async function listTar(stream: AsyncIterable<Buffer>): Promise<StoredFile[]> {
   const addEntry = ({ path: rawPath, size, type, ignore }: EntryData) => {
     const path = normalizePath(rawPath);
     const chunks: Buffer[] = [];
-    const maxSize = isSourcePath(path) ? maxSourceBytes : archiveExtension.test(path) ? maxArchiveBytes : 0;
+    const maxSize = archiveExtension.test(path) ? maxArchiveBytes : maxSourceBytes;
     keptChunks = size <= maxSize && !isToolPath(path) ? chunks : undefined;
     declaredBytes += size;
     checkEntryCount(++entries);
@@ -154,15 +177,18 @@ async function listTar(stream: AsyncIterable<Buffer>): Promise<StoredFile[]> {
     }
     return false;
   };
+  let endBytes = Infinity;
   for await (const chunk of stream) {
     unpackedBytes += chunk.length;
+    // The checksum of a compressed archive follows its end and some padding. Whatever else follows needn't be unpacked.
+    if (unpackedBytes > endBytes + maxPaddingBytes) break;
+    if (unpackedBytes > endBytes) continue;
     parser.push(chunk);
-    const hasEnded = readEvents();
+    if (readEvents()) endBytes = unpackedBytes;
     if (Math.max(declaredBytes, unpackedBytes) > maxUnpackedBytes)
       throw new SubmissionError(`It unpacks to more than ${maxUnpackedBytes / 1e9} GB. ${packAdvice}`);
-    // Whatever follows the end of the archive needn't be unpacked.
-    if (hasEnded) return files;
   }
+  if (endBytes < Infinity) return files;
   parser.end();
   readEvents();
   return files;

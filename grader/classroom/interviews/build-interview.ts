@@ -19,8 +19,8 @@ import { isClusterFailure, isSafetyViolation, type TestVerdict } from "#engine/r
 import { deriveBaseSeed, type SeedKey } from "#engine/runner/seed-key.ts";
 import type { Anomaly } from "#lib/sim";
 import { pluralize } from "#lib/text";
-import { hashFiles, hashJson } from "../gradebook/hash.ts";
-import type { SubmittedFiles } from "../gradebook/store.ts";
+import type { SubmittedFiles } from "../store/download.ts";
+import { hashFiles, hashJson } from "../store/hash.ts";
 import { applyEdit, type ChangeKind, type ProposedChange } from "./list-changes.ts";
 
 /** Everything that decides an interview, apart from the version of the course. */

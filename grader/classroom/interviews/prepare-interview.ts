@@ -4,12 +4,12 @@ import { deriveSeedKey } from "#engine/runner/seed-key.ts";
 import type { SandboxCommand } from "#engine/runner/worker/sandbox-client/sandbox-pool.ts";
 import { WorkerPool } from "#engine/runner/worker-pool.ts";
 import { onTerminationSignal } from "#support/on-signal.ts";
-import type { ClassFolder } from "../gradebook/class-folder.ts";
-import { getChapterSlug } from "../gradebook/columns.ts";
-import type { GradebookColumn, MarkedSubmission } from "../gradebook/gradebook.ts";
-import { hashFiles, hashJson } from "../gradebook/hash.ts";
-import { isAssigned } from "../gradebook/policy.ts";
+import type { GradebookColumn, MarkedSubmission } from "../marking/mark-types.ts";
 import type { OutputFolder } from "../reports/output-folder.ts";
+import { getChapterSlug } from "../settings/columns.ts";
+import { isAssigned } from "../settings/policy.ts";
+import { hashFiles, hashJson } from "../store/hash.ts";
+import type { ClassFolder } from "../work/class-folder.ts";
 import { buildInterview, type InterviewPlan, type InterviewRequest } from "./build-interview.ts";
 
 /** Describes the interview for a submission. All that it takes from the graded runs is what feedback shows too. */

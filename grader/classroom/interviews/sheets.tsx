@@ -3,9 +3,9 @@ import { join } from "node:path";
 import type { VNode } from "preact";
 import { projectRoot } from "#engine/course/paths.ts";
 import { formatRule } from "#lib/trace";
-import { hashJson } from "../gradebook/hash.ts";
-import type { Student } from "../gradebook/roster.ts";
 import { renderPage } from "../reports/page.tsx";
+import type { Student } from "../settings/roster.ts";
+import { hashJson } from "../store/hash.ts";
 import type { InterviewPlan, InterviewQuestion } from "./build-interview.ts";
 import type { ProposedChange } from "./list-changes.ts";
 

@@ -1,12 +1,13 @@
 import type { VNode } from "preact";
 import { formatPartRange } from "#engine/course/learning-path.ts";
 import { pluralize } from "#lib/text";
-import { isStarted } from "../gradebook/assignments.ts";
-import { getColumnKey, isInstallment } from "../gradebook/columns.ts";
-import { countHeldMarks, describeHolds } from "../gradebook/evidence/format-holds.ts";
+import { countHeldMarks, describeHolds } from "../gradebook/format-holds.ts";
 import { describeColumn, findAssignmentMark, formatSides, getGain } from "../gradebook/format-marks.ts";
-import type { AssignmentMark, Gradebook, GradebookColumn } from "../gradebook/gradebook.ts";
-import { normalizeName } from "../gradebook/roster.ts";
+import type { Gradebook } from "../gradebook/gradebook.ts";
+import { isStarted } from "../marking/assignments.ts";
+import type { AssignmentMark, GradebookColumn } from "../marking/mark-types.ts";
+import { getColumnKey, isInstallment } from "../settings/columns.ts";
+import { normalizeName } from "../settings/roster.ts";
 import { CourseTable } from "./course-page.tsx";
 import { explainOmittedRows, platformFolders } from "./csv-exports.ts";
 import {

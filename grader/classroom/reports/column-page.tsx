@@ -4,8 +4,9 @@ import type { PartReport } from "#engine/report/json.ts";
 import { sum } from "#engine/runner/score.ts";
 import type { Variant } from "#engine/variants/variants.ts";
 import { pluralize } from "#lib/text";
-import { getChapterSlug, getColumnKey, isInstallment } from "../gradebook/columns.ts";
-import type { GradebookColumn } from "../gradebook/gradebook.ts";
+import type { GradebookColumn } from "../marking/mark-types.ts";
+import { getChapterSlug, getColumnKey, isInstallment } from "../settings/columns.ts";
+import type { IntakeRow } from "../work/intake-table.ts";
 import { type FailureGroup, groupFailures, groupKnownMistakes } from "./failure-groups.ts";
 import {
   BarChart,
@@ -30,12 +31,20 @@ export interface ColumnPageInput {
   readonly variants: readonly Variant[];
   /** The paths of the exports, relative to the chapter's folder. */
   readonly downloads: readonly string[];
+  readonly intake: readonly IntakeRow[];
 }
 
 const sections = ["Parts", "Failures", "Students", "Changes", "Intake"];
 
 /** Renders the instructor's page for one column. */
-export function renderColumnPage({ site, column, marks, variants, downloads }: ColumnPageInput): string {
+export function renderColumnPage({
+  site,
+  column,
+  marks,
+  variants,
+  downloads,
+  intake,
+}: ColumnPageInput): string {
   const { slug, title, due, maxPoints } = column;
   const graded = marks.filter(({ mark }) => mark.submission);
   const median = getMedian(marks);
@@ -88,7 +97,7 @@ export function renderColumnPage({ site, column, marks, variants, downloads }: C
       <h2 id="changes">Changed marks</h2>
       <ChangeTable changes={listColumnChanges(marks)} clock={column} />
       <h2 id="intake">Intake</h2>
-      <IntakeTable rows={column.intake} />
+      <IntakeTable rows={intake} />
     </>,
   );
 }

@@ -3,9 +3,9 @@
 import type { VNode } from "preact";
 import { explainCourseTotal, flagSupervisedWork, formatCourseTotal } from "../gradebook/course-total.ts";
 import type { CourseItem, CourseTotal, Gradebook } from "../gradebook/gradebook.ts";
-import { weighPoints } from "../gradebook/marking/points.ts";
-import { programming } from "../gradebook/policy.ts";
-import type { Student } from "../gradebook/roster.ts";
+import { weighPoints } from "../marking/points.ts";
+import { programming } from "../settings/policy.ts";
+import type { Student } from "../settings/roster.ts";
 import { formatMark } from "./marks.ts";
 import { Heading, renderPage, toHref } from "./page.tsx";
 

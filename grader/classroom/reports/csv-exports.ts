@@ -7,8 +7,6 @@
 import { stringify } from "csv-stringify/sync";
 import { listLayers } from "#engine/course/layers.ts";
 import { joinWords } from "#lib/text";
-import { isStarted, selectMarks } from "../gradebook/assignments.ts";
-import { getChapterSlug, getColumnKey } from "../gradebook/columns.ts";
 import { explainCourseTotal, flagSupervisedWork } from "../gradebook/course-total.ts";
 import {
   type ExportedCell,
@@ -17,16 +15,13 @@ import {
   listExportedColumns,
 } from "../gradebook/exported-columns.ts";
 import { findAssignmentMark } from "../gradebook/format-marks.ts";
-import type {
-  ColumnMark,
-  CourseTotal,
-  Gradebook,
-  GradebookAssignment,
-  GradebookRow,
-} from "../gradebook/gradebook.ts";
-import { roundPoints } from "../gradebook/marking/points.ts";
-import { findParticipant } from "../gradebook/platform-facts.ts";
-import { programming } from "../gradebook/policy.ts";
+import type { CourseTotal, Gradebook, GradebookRow } from "../gradebook/gradebook.ts";
+import { isStarted, selectMarks } from "../marking/assignments.ts";
+import type { ColumnMark, GradebookAssignment } from "../marking/mark-types.ts";
+import { roundPoints } from "../marking/points.ts";
+import { getChapterSlug, getColumnKey } from "../settings/columns.ts";
+import { programming } from "../settings/policy.ts";
+import { findMoodleRows } from "../work/platform-facts.ts";
 import {
   describeStack,
   explainAssignmentMark,
@@ -176,7 +171,8 @@ function suggestCollecting({ columns }: GradebookAssignment): string {
 function explainNoMark({ due }: ColumnMark): string {
   return due === undefined
     ? 'They have handed in nothing. Give the chapter a "due" date in class.json, after which missing work earns 0.'
-    : "Their deadline is still ahead. Grade again after it.";
+    : "No download from after their deadline covers them. Once it has passed, grade a new one, " +
+        "or say with --taken when the last one was still complete.";
 }
 
 const hasRow = (cell: ExportedCell) => isMarked(cell) || cell.isHeld;
@@ -188,7 +184,7 @@ export const platformFolders = ["canvas", "moodle"] as const;
 export function toPlatformFiles(gradebook: Gradebook): Map<string, string> {
   const worksheets = [...gradebook.folder.platformFacts.values()].filter(({ moodle }) => moodle.length > 0);
   const isOnMoodle = ({ row }: ExportedCell) =>
-    worksheets.length === 0 || worksheets.some((facts) => findParticipant(facts, row.student));
+    worksheets.length === 0 || worksheets.some((facts) => findMoodleRows(facts, row.student));
   const files = new Map<string, string>();
   for (const column of listExportedColumns(gradebook)) {
     const cells = column.cells.filter(hasRow);

@@ -1,9 +1,10 @@
 import { parse } from "csv-parse/sync";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { groupIntoAssignments } from "../gradebook/assignments.ts";
-import type { Gradebook, GradebookColumn } from "../gradebook/gradebook.ts";
-import { sumAssignment } from "../gradebook/marking/counted-work.ts";
+import type { Gradebook } from "../gradebook/gradebook.ts";
+import { groupIntoAssignments } from "../marking/assignments.ts";
+import { sumAssignment } from "../marking/counted-work.ts";
+import type { GradebookColumn } from "../marking/mark-types.ts";
 import { explainOmittedRows, toGradebookCsv, toPlatformFiles } from "./csv-exports.ts";
 import { toJUnitXml } from "./junit.ts";
 import { listColumnMarks } from "./marks.ts";

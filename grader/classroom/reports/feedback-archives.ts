@@ -5,9 +5,7 @@
 
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
-import { getColumnKey, isInstallment } from "../gradebook/columns.ts";
-import type { ColumnMark, Gradebook, GradebookAssignment, GradebookColumn } from "../gradebook/gradebook.ts";
-import { isSameName } from "../gradebook/roster.ts";
+import type { GradebookAssignment } from "../marking/mark-types.ts";
 import { createTar, createZip } from "../write-archives.ts";
 import { type FeedbackInput, formatFeedbackText } from "./feedback.tsx";
 import type { OutputFolder } from "./output-folder.ts";
@@ -29,29 +27,25 @@ const moodleEntry = /^([^_/]*_\d+)_assignsubmission_[a-z]+/;
 /** Writes `canvas-feedback.zip` and `moodle-feedback.zip` for an assignment, each only if work came from there. Returns their paths. */
 export function writeFeedbackArchives(
   out: OutputFolder,
-  { columns, rows }: Gradebook,
   assignment: GradebookAssignment,
   feedback: readonly PackedFeedback[],
 ): string[] {
   const written: string[] = [];
-  const dueMs = Date.parse(assignment.due ?? "");
-  const later = columns.filter(({ due = "" }) => Date.parse(due) > dueMs);
-  const laterMarks = rows
-    .flatMap(({ marks }) => marks)
-    .filter(({ column }) => later.some(({ slug }) => slug === column));
-  const laterEntries = new Set([
-    ...later.flatMap(({ intake }) => intake.map(({ entry }) => entry)),
-    ...laterMarks.flatMap(listOwnSubmissions).flatMap(({ origin }) => origin.entries),
-  ]);
   for (const [platform, pattern, pack] of [
     ["canvas", canvasEntry, packForCanvas],
     ["moodle", moodleEntry, packForMoodle],
   ] as const) {
     const recipients = feedback.flatMap((packed) => {
-      const names = packed.input.sections.flatMap(
-        ({ column, mark }) => findEntry(column, mark, pattern, platform, laterEntries) ?? [],
-      );
-      const entry = chooseEntry(names, laterEntries);
+      const uploads = packed.input.sections.flatMap(({ mark }) => mark.uploads ?? []);
+      const isMatch = (name: string) =>
+        pattern.test(name) && (platform === "moodle" || !moodleEntry.test(name));
+      // Canvas accepts only the IDs of the latest attempt, even if an earlier one counts, and its IDs grow with each.
+      const latest = uploads
+        .map((names) => names.filter(isMatch))
+        .filter((names) => names.length > 0)
+        .sort((a, b) => getAttachmentId(a[0]) - getAttachmentId(b[0]))
+        .at(-1);
+      const entry = latest?.find((name) => /\.zip$/i.test(name)) ?? latest?.[0];
       return entry === undefined ? [] : [{ entry, packed }];
     });
     if (recipients.length === 0) continue;
@@ -70,56 +64,6 @@ export function writeFeedbackArchives(
 }
 
 const getAttachmentId = (name = "") => Number(/_\d+_(\d+)_/.exec(name)?.[1] ?? 0);
-
-/**
- * Chooses among the names of a submitter's uploads, which differ if only some chapters were collected again. An upload for
- * a later deadline belongs to another assignment. Of the rest, Canvas's latest attempt has the highest attachment ID.
- */
-function chooseEntry(names: readonly string[], laterEntries: ReadonlySet<string>): string | undefined {
-  const newestFirst = names.toSorted((a, b) => getAttachmentId(b) - getAttachmentId(a));
-  return newestFirst.find((name) => !laterEntries.has(name)) ?? newestFirst[0];
-}
-
-/**
- * Returns the name under which a submitter's work was downloaded. Canvas accepts only the IDs of the latest attempt,
- * even if an earlier one counts, so the latest intake comes first, unless it was for a later deadline. It also covers
- * work that was rejected.
- */
-function findEntry(
-  { intake }: GradebookColumn,
-  mark: ColumnMark,
-  pattern: RegExp,
-  platform: string,
-  laterEntries: ReadonlySet<string>,
-): string | undefined {
-  const isMatch = (entry: string) =>
-    pattern.test(entry) && (platform === "moodle" || !moodleEntry.test(entry));
-  const own = intake.filter(
-    ({ entry, submitter = "" }) => isMatch(entry) && isSameName(submitter, mark.submitter.name),
-  );
-  const select = (...outcomes: string[]) =>
-    own.filter(({ outcome }) => outcomes.includes(outcome)).map(({ entry }) => entry);
-  // Intake rejects entries from two accounts that both claim to be this student. One of them isn't, so neither gets feedback.
-  const isContested = new Set(own.map(({ entry }) => pattern.exec(entry)?.[1])).size > 1;
-  const earlier = listOwnSubmissions(mark)
-    .filter(({ origin }) => origin.platform === platform)
-    .sort((a, b) => Date.parse(b.submittedAt ?? "") - Date.parse(a.submittedAt ?? "") || 0)
-    .map(({ origin }) => origin.entries);
-  const uploads = [select("taken", "merged"), isContested ? [] : select("rejected"), ...earlier]
-    .map((names) => names.filter(isMatch))
-    .filter((names) => names.length > 0);
-  // Work may have no time, and an old download may have been graded last, but Canvas's IDs grow with each attempt.
-  if (platform === "canvas") uploads.sort((a, b) => getAttachmentId(b[0]) - getAttachmentId(a[0]));
-  const entries = uploads.find((names) => !names.some((name) => laterEntries.has(name))) ?? uploads[0];
-  return entries?.find((entry) => /\.zip$/i.test(entry)) ?? entries?.[0];
-}
-
-/** Leaves out the work for another installment, which is another assignment on the platform, with other IDs. */
-function listOwnSubmissions({ column, submission, otherSubmissions }: ColumnMark) {
-  return [submission ?? [], otherSubmissions]
-    .flat()
-    .filter(({ origin }) => !isInstallment(column) || origin.installment === getColumnKey(column));
-}
 
 /**
  * Canvas's Re-Upload Submissions attaches each file to a comment, under the name of the *student's own* upload

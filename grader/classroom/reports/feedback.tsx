@@ -10,17 +10,17 @@ import { formatSuspects } from "#engine/course/hints.ts";
 import type { PartReport } from "#engine/report/json.ts";
 import { formatLayerAdvice, formatLayerNotices, formatSubstitutions } from "#engine/runner/layer-findings.ts";
 import { pluralize } from "#lib/text";
-import { getColumnKey } from "../gradebook/columns.ts";
 import { formatSides } from "../gradebook/format-marks.ts";
+import type { MarkChange } from "../gradebook/gradebook.ts";
 import type {
   AssignmentMark,
   ColumnMark,
   GradebookAssignment,
   GradebookColumn,
-  MarkChange,
-} from "../gradebook/gradebook.ts";
-import { isPracticeRun } from "../gradebook/store.ts";
-import type { FailureExplanation } from "../grading/explain-submission.ts";
+} from "../marking/mark-types.ts";
+import { getColumnKey } from "../settings/columns.ts";
+import type { FailureExplanation } from "../store/results.ts";
+import { isPracticeRun } from "../store/results.ts";
 import {
   describeStretch,
   explainAssignmentMark,

@@ -2,8 +2,8 @@
 
 import type { VNode } from "preact";
 import { pluralize } from "#lib/text";
-import type { ClassClock } from "../gradebook/class-time.ts";
-import { getColumnKey } from "../gradebook/columns.ts";
+import { getColumnKey } from "../settings/columns.ts";
+import type { ClassClock } from "../tables/class-time.ts";
 import { getFeedbackFile } from "./feedback.tsx";
 import { formatTime, listChanges, listFlags, type MarkFlag, type StudentMark } from "./marks.ts";
 import { toHref } from "./page.tsx";

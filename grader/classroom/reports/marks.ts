@@ -2,23 +2,21 @@
 
 import { formatReplacements } from "#engine/runner/layer-findings.ts";
 import { joinWords, pluralize } from "#lib/text";
-import { findAssignment, selectMarks } from "../gradebook/assignments.ts";
-import { type ClassClock, toLocalTime } from "../gradebook/class-time.ts";
-import { getColumnKey } from "../gradebook/columns.ts";
 import { describeStatus, findAssignmentMark } from "../gradebook/format-marks.ts";
+import type { Gradebook, GradebookRow, MarkChange } from "../gradebook/gradebook.ts";
+import { findAssignment, selectMarks } from "../marking/assignments.ts";
 import type {
   AssignmentMark,
   ColumnMark,
-  Gradebook,
   GradebookAssignment,
-  GradebookRow,
-  MarkChange,
   MarkedSubmission,
   MarkStatus,
-} from "../gradebook/gradebook.ts";
-import { roundPoints, weighPoints } from "../gradebook/marking/points.ts";
-import { formatAdjustment, type MarkOverrides } from "../gradebook/policy.ts";
-import { isSameName, type Student } from "../gradebook/roster.ts";
+} from "../marking/mark-types.ts";
+import { roundPoints, weighPoints } from "../marking/points.ts";
+import { getColumnKey } from "../settings/columns.ts";
+import { formatAdjustment, type MarkOverrides } from "../settings/policy.ts";
+import { isSameName, type Student } from "../settings/roster.ts";
+import { type ClassClock, toLocalTime } from "../tables/class-time.ts";
 
 /** A cell of the gradebook, with its row and the assignment whose feedback explains it. */
 export interface StudentMark {
@@ -171,9 +169,7 @@ export function explainMark(mark: ColumnMark): string[] {
       const late = other.daysLate > 0 ? ` after a late penalty of ${other.penaltyPercent}%` : "";
       sentences.push(
         `We also graded ${describeSubmission(other, mark)}, which earns ${other.points}${late}. The best one counts.`,
-        ...(Date.parse(other.receivedAt) > Date.parse(submission.receivedAt)
-          ? (other.origin.ignored ?? [])
-          : []),
+        ...(Date.parse(other.takenAt) > Date.parse(submission.takenAt) ? (other.origin.ignored ?? []) : []),
       );
     }
   } else if (mark.status !== "held")
@@ -222,7 +218,8 @@ export function explainAssignmentMark(mark: AssignmentMark): string[] {
   return [...sentences, ...byHand];
 }
 
-function explainMissingWork({ column, uploadWithoutWork, rejections }: ColumnMark): string {
+function explainMissingWork({ column, uploads = [], rejections, hasIgnoredDraft }: ColumnMark): string {
+  const uploadWithoutWork = rejections[0] || hasIgnoredDraft ? undefined : uploads.at(-1)?.[0];
   const subject = `chapter ${getColumnKey(column)}`;
   if (uploadWithoutWork === undefined)
     return `We have no ${rejections.length > 0 ? "other " : ""}work on ${subject} from you.`;
@@ -240,11 +237,8 @@ function explainEarlierParts({ report, earlierReports = [] }: MarkedSubmission):
 }
 
 /** Two submissions may have the same name, so this adds a time. */
-function describeSubmission(
-  { source, submittedAt, receivedAt }: MarkedSubmission,
-  clock: ClassClock,
-): string {
-  return `${source}, ${submittedAt ? "submitted" : "collected"} on ${formatTime(submittedAt ?? receivedAt, clock)}`;
+function describeSubmission({ source, submittedAt, takenAt }: MarkedSubmission, clock: ClassClock): string {
+  return `${source}, ${submittedAt ? "submitted" : "collected"} on ${formatTime(submittedAt ?? takenAt, clock)}`;
 }
 
 /** Formats a mark as "40 of 50", or says why there is none. */

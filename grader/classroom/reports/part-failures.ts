@@ -9,7 +9,7 @@ import { formatNextFunction, formatRemaining, formatWritten } from "#engine/runn
 import { pluralize } from "#lib/text";
 import { formatViolation } from "#lib/trace";
 import { wrapOutput } from "#support/wrap.ts";
-import type { FailureExplanation } from "../grading/explain-submission.ts";
+import type { FailureExplanation } from "../store/results.ts";
 
 /** A failure as the student sees it. Tests that fail with the same anomaly, or with the same error, share one. */
 export interface ShownFailure {

@@ -4,11 +4,12 @@ import { join } from "node:path";
 import { projectRoot } from "#engine/course/paths.ts";
 import type { PartReport } from "#engine/report/json.ts";
 import { sum } from "#engine/runner/score.ts";
-import { groupIntoAssignments } from "../gradebook/assignments.ts";
-import type { ColumnMark, Gradebook, GradebookColumn, MarkedSubmission } from "../gradebook/gradebook.ts";
-import { sumAssignment } from "../gradebook/marking/counted-work.ts";
-import type { Student } from "../gradebook/roster.ts";
-import { pointsRule } from "../gradebook/store.ts";
+import type { Gradebook } from "../gradebook/gradebook.ts";
+import { groupIntoAssignments } from "../marking/assignments.ts";
+import { sumAssignment } from "../marking/counted-work.ts";
+import type { ColumnMark, GradebookColumn, MarkedSubmission } from "../marking/mark-types.ts";
+import type { Student } from "../settings/roster.ts";
+import { pointsRule } from "../store/results.ts";
 
 /** The class secret of every sample. */
 export const sampleSecret = "9f3c61d07be245a8c1d94e7052b6af83";
@@ -25,7 +26,6 @@ const column: GradebookColumn = {
   isCollected: true,
   isClosed: true,
   isSolutionReleased: false,
-  intake: [],
 };
 
 /** Returns a part worth 10 points, with one test per message. An empty message means that the test passed. */
@@ -59,10 +59,12 @@ export function sampleSubmission(
   };
   const points = report.points / parts.length;
   return {
+    id: "work",
     source: "work.zip",
     path: "store/submission",
     origin: { platform: "folder", entries: [] },
     submittedAt: "2027-02-01T12:00:00Z",
+    takenAt: "2027-02-02T12:00:00Z",
     receivedAt: "2027-02-02T12:00:00Z",
     graceDays: 0,
     extraPoints: undefined,
@@ -111,6 +113,8 @@ export function sampleGradebook(
     root: join(projectRoot, "grader/engine/runner/fixture"),
     policy: { chapters: { 90: {} }, overrides: entries.flatMap(([, { override }]) => override ?? []) },
     roster: { students: rows.map(({ student }) => student), dropped: [] },
+    log: { downloads: [] },
+    downloads: [],
     platformFacts: new Map(),
     secret: sampleSecret,
     chapters: [column.slug],

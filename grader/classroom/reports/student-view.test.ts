@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { PartReport, TestReport } from "#engine/report/json.ts";
 import type { Anomaly } from "#lib/sim";
-import type { ColumnMark } from "../gradebook/gradebook.ts";
+import type { ColumnMark } from "../marking/mark-types.ts";
 import { sampleGradebook, samplePart, sampleSubmission } from "./sample-gradebook.ts";
 import { toStudentView } from "./student-view.ts";
 

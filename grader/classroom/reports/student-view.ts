@@ -5,8 +5,8 @@
  */
 
 import type { PartReport, TestReport } from "#engine/report/json.ts";
-import type { ColumnMark, MarkedSubmission } from "../gradebook/gradebook.ts";
-import { isPracticeRun } from "../gradebook/store.ts";
+import type { ColumnMark, MarkedSubmission } from "../marking/mark-types.ts";
+import { isPracticeRun } from "../store/results.ts";
 
 /** It covers both ways of not passing, because code could signal by choosing between them. */
 const withheld =

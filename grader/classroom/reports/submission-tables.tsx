@@ -2,9 +2,9 @@
 
 import type { VNode } from "preact";
 import { pluralize } from "#lib/text";
-import type { ColumnMark } from "../gradebook/gradebook.ts";
-import { formatAdjustment } from "../gradebook/policy.ts";
-import type { IntakeRow } from "../intake/types.ts";
+import type { ColumnMark } from "../marking/mark-types.ts";
+import { formatAdjustment } from "../settings/policy.ts";
+import type { IntakeRow } from "../work/intake-table.ts";
 import { StudentLinks } from "./mark-views.tsx";
 import { describeStack, formatTime, listFlags, type StudentMark } from "./marks.ts";
 
@@ -92,14 +92,7 @@ function listNotes({
 }
 
 /** The outcomes that need the instructor's attention come first. */
-const outcomes: readonly IntakeRow["outcome"][] = [
-  "rejected",
-  "mismatch",
-  "ignored",
-  "merged",
-  "missing",
-  "taken",
-];
+const outcomes: readonly IntakeRow["outcome"][] = ["rejected", "ignored", "merged", "taken"];
 
 /** Shows the outcome of each entry of a column's table. */
 export function IntakeTable({ rows }: { rows: readonly IntakeRow[] }): VNode {
@@ -110,7 +103,7 @@ export function IntakeTable({ rows }: { rows: readonly IntakeRow[] }): VNode {
   return (
     <>
       <p>
-        Each submitter's latest entries, and the rest of the latest download:{" "}
+        Each submitter's latest entries, and those without an owner:{" "}
         {groups.map((group) => `${group.length} ${group[0]?.outcome}`).join(", ")}.
       </p>
       <div class="card scroll">

@@ -11,9 +11,8 @@ import type { TestReport } from "#engine/report/json.ts";
 import { listVariants } from "#engine/variants/variants.ts";
 import { violationOf } from "#lib/sim";
 import { createTestFolder } from "#support/test-folder.ts";
-import type { ColumnMark, GradebookColumn } from "../gradebook/gradebook.ts";
-import type { PracticeExplanation } from "../gradebook/store.ts";
-import type { IntakeRow } from "../intake/types.ts";
+import type { ColumnMark, GradebookColumn } from "../marking/mark-types.ts";
+import type { PracticeExplanation } from "../store/results.ts";
 import { groupFailures, groupKnownMistakes } from "./failure-groups.ts";
 import { formatTime, listColumnMarks } from "./marks.ts";
 import { describeKnownMistake } from "./match-known-mistake.ts";
@@ -41,23 +40,26 @@ const failing = sampleSubmission([samplePart("90.1", ["", "expected 4, got 5"])]
 });
 const passing = sampleSubmission([samplePart("90.1", ["", ""])]);
 const team = { name: "red team", isTeam: true, members: [person("cyrus"), person("dinah")] };
-const taken = (submitter: string, entry: string): IntakeRow => ({
-  outcome: "taken",
-  submitter,
-  entry,
-  details: [hostile],
-});
+/** The entries of each of a submitter's uploads. */
+type Uploads = { readonly [submitter: string]: string[][] };
 
-function write(name: string, chapter: Partial<GradebookColumn> = {}, ada: Partial<ColumnMark> = {}) {
+function write(
+  name: string,
+  { uploads = {}, ...chapter }: Partial<GradebookColumn> & { uploads?: Uploads } = {},
+  ada: Partial<ColumnMark> = {},
+) {
   const extension = { due: "2027-02-03T23:59:00+01:00", reason: "pneumonia" };
   const override = { for: "dinah", chapter: "90", points: 1, reason: "Did not contribute." };
   const gradebook = sampleGradebook(
     join(temp, name),
     [
-      [person("adalo"), { submission: failing, extension, due: extension.due, ...ada }],
-      [person("bobby"), { problems: [hostile], rejections: [hostile] }],
-      [person("cyrus"), { submission: passing, submitter: team }],
-      [person("dinah"), { submission: passing, submitter: team, override }],
+      [
+        person("adalo"),
+        { submission: failing, extension, due: extension.due, uploads: uploads.adalo ?? [], ...ada },
+      ],
+      [person("bobby"), { rejections: [hostile], uploads: uploads.bobby ?? [] }],
+      [person("cyrus"), { submission: passing, submitter: team, uploads: uploads.red ?? [] }],
+      [person("dinah"), { submission: passing, submitter: team, uploads: uploads.red ?? [], override }],
     ],
     chapter,
   );
@@ -84,9 +86,9 @@ async function readZip(bytes: Buffer | undefined): Promise<Map<string, Buffer>> 
 }
 
 test("pages escape a submission's text, and all their links lead somewhere", async () => {
-  const { folder, files, read } = write("pages", { intake: [taken("adalo", hostile)] });
+  const { folder, files, read } = write("pages", { uploads: { adalo: [[hostile]] } });
   const pages = files.filter((path) => path.endsWith(".html"));
-  expect(pages.filter((path) => read(path).includes("&lt;script>alert"))).toHaveLength(4);
+  expect(pages.filter((path) => read(path).includes("&lt;script>alert"))).toHaveLength(3);
   for (const path of pages) {
     for (const text of ["<script>alert", "<img", "\u202e", "\u001b"])
       expect(read(path), path).not.toContain(text);
@@ -132,9 +134,9 @@ test("feedback explains the mark and the failure, and reveals nothing else", asy
 });
 
 test("feedback includes the solution only while it is released", async () => {
-  const intake = [taken("adalo", "Ada_7_assignsubmission_file")];
+  const uploads = { adalo: [["Ada_7_assignsubmission_file"]] };
   for (const isSolutionReleased of [false, true, false]) {
-    const { read, unzip } = write("solution", { isSolutionReleased, intake });
+    const { read, unzip } = write("solution", { isSolutionReleased, uploads });
     for (const text of [
       read("90-counter/feedback/adalo/90-feedback.html"),
       [...(await unzip("moodle-feedback.zip")).values()].join(),
@@ -144,17 +146,20 @@ test("feedback includes the solution only while it is released", async () => {
 });
 
 test("Canvas feedback keeps the downloaded name, and has the format that the name promises", async () => {
-  const intake: IntakeRow[] = [
-    taken("adalo", "lovelaceada_LATE_41_900_add.ts"),
-    taken("adalo", "lovelaceada_LATE_41_901_work-1.zip"),
-    { ...taken("bobby", "bob_42_902_link\\..\\x.ts"), outcome: "rejected" },
-    taken("red team", "redteam_43_903_work.tar.gz"),
-  ];
-  const { files, unzip } = write("canvas", { intake });
+  const uploads = {
+    adalo: [["lovelaceada_LATE_41_900_add.ts", "lovelaceada_LATE_41_901_work-1.zip"]],
+    bobby: [["bob_42_902_link\\..\\x.ts"]],
+    red: [["redteam_43_903_work.tar.gz"]],
+  };
+  const { files, unzip } = write("canvas", { uploads });
   expect(files).not.toContain("90-counter/moodle-feedback.zip");
   const archive = await unzip("canvas-feedback.zip");
   const [ada, bob, red] = archive.values();
-  expect([...archive.keys()]).toEqual([intake[1]?.entry, "bob_42_902_-link-..-x.ts", intake[3]?.entry]);
+  expect([...archive.keys()]).toEqual([
+    uploads.adalo[0]?.[1],
+    "bob_42_902_-link-..-x.ts",
+    uploads.red[0]?.[0],
+  ]);
   expect([...(await readZip(ada)).keys()]).toEqual(["90-feedback.html", "90.1-test2-trace.html"]);
   expect(String(bob)).toMatch(/^90 Counter: feedback for BOBBY Surname\n\nMark: pending/);
   // Every member sees the team's feedback, so it must not have Dinah's override.
@@ -166,19 +171,18 @@ test("Canvas feedback keeps the downloaded name, and has the format that the nam
 });
 
 test("Canvas feedback is named after the latest attempt, even if an earlier one was taken", async () => {
-  const latest = { ...taken("adalo", "ada_41_950_work.zip"), outcome: "rejected" } as const;
-  const { unzip } = write("attempts", { intake: [taken("adalo", "ada_41_901_work.zip"), latest] });
-  expect([...(await unzip("canvas-feedback.zip")).keys()]).toEqual([latest.entry]);
+  const { unzip } = write("attempts", {
+    uploads: { adalo: [["ada_41_950_work.zip"], ["ada_41_901_work.zip"]] },
+  });
+  expect([...(await unzip("canvas-feedback.zip")).keys()]).toEqual(["ada_41_950_work.zip"]);
 });
 
-test("Moodle feedback goes to the participant who submitted, and to nobody if two claim to be the student", async () => {
-  const intake: IntakeRow[] = [
-    taken("adalo", "Adá Lovelace_7_assignsubmission_file_"),
-    taken("red team", "red team_3_assignsubmission_file_work_1_2_x.zip"),
-    { ...taken("bobby", "Bob_8_assignsubmission_file"), outcome: "rejected" },
-    { ...taken("bobby", "Bob_9_assignsubmission_file"), outcome: "rejected" },
-  ];
-  const { files, unzip } = write("moodle", { intake });
+test("Moodle feedback goes to the participant or the group that submitted", async () => {
+  const uploads = {
+    adalo: [["Adá Lovelace_7_assignsubmission_file_"]],
+    red: [["red team_3_assignsubmission_file_work_1_2_x.zip"]],
+  };
+  const { files, unzip } = write("moodle", { uploads });
   expect(files).not.toContain("90-counter/canvas-feedback.zip");
   expect([...(await unzip("moodle-feedback.zip")).keys()]).toEqual([
     "Adá Lovelace_7_assignsubmission_file_90-feedback.html",
@@ -188,18 +192,18 @@ test("Moodle feedback goes to the participant who submitted, and to nobody if tw
 });
 
 test("a second run rewrites only what changed, and removes only its own stale files", async () => {
-  const intake = [taken("adalo", "ada_41_901_work.zip")];
-  const { folder } = write("rerun", { intake });
+  const uploads = { adalo: [["ada_41_901_work.zip"]] };
+  const { folder } = write("rerun", { uploads });
   mkdirSync(join(folder, "exams"));
   writeFileSync(join(folder, "exams", "midterm.html"), "");
-  expect(write("rerun", { intake }).changed).toEqual([]);
+  expect(write("rerun", { uploads }).changed).toEqual([]);
   const history = [5, 10].map((points) => ({
     time: "2027-02-09T10:00:00Z",
     status: "graded" as const,
     points,
     reasons: ["suite of 90.1 changed"],
   }));
-  const { changed, files, read } = write("rerun", { intake }, { submission: passing, history });
+  const { changed, files, read } = write("rerun", { uploads }, { submission: passing, history });
   expect(changed.filter((path) => path.includes("feedback"))).toEqual([
     "90-counter/feedback/adalo/90-feedback.html",
     "90-counter/canvas-feedback.zip",

@@ -4,12 +4,14 @@ import { listOverlayFiles } from "#engine/compiler/overlay.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { solutionPath } from "#engine/course/paths.ts";
 import { listVariants } from "#engine/variants/variants.ts";
-import { classFiles } from "../gradebook/class-folder.ts";
-import { getChapterSlug, getColumnKey } from "../gradebook/columns.ts";
 import { findAssignmentMark } from "../gradebook/format-marks.ts";
-import type { ColumnMark, Gradebook, GradebookAssignment, GradebookColumn } from "../gradebook/gradebook.ts";
-import { computeColumnPoints, sumAssignment } from "../gradebook/marking/counted-work.ts";
-import { findOverrides } from "../gradebook/policy.ts";
+import type { Gradebook } from "../gradebook/gradebook.ts";
+import { computeColumnPoints, sumAssignment } from "../marking/counted-work.ts";
+import type { ColumnMark, GradebookAssignment, GradebookColumn } from "../marking/mark-types.ts";
+import { classFiles } from "../settings/class-files.ts";
+import { getChapterSlug, getColumnKey } from "../settings/columns.ts";
+import { findOverrides } from "../settings/policy.ts";
+import { listColumnRows } from "../work/intake-table.ts";
 import { renderClassPage } from "./class-page.tsx";
 import { renderCodePage, renderColumnPage } from "./column-page.tsx";
 import { getCoursePagePath, renderCoursePage } from "./course-page.tsx";
@@ -78,7 +80,7 @@ function writeAssignment(
   const feedback = writeFeedback(out, gradebook, assignment, columns);
   const downloads = [
     ...imports.filter((file) => file.endsWith(`/${assignment.slug}.csv`)),
-    ...writeFeedbackArchives(out, gradebook, assignment, feedback),
+    ...writeFeedbackArchives(out, assignment, feedback),
   ].map((file) => `../${file}`);
   for (const column of columns) writeColumn(out, gradebook, column, downloads);
 }
@@ -151,7 +153,8 @@ function writeColumn(
   for (const entry of keepOnePerSubmitter(marks))
     if (entry.mark.submission) out.write(getCodePath(entry), renderCodePage(site, column, entry));
   const variants = listVariants(gradebook.folder.root, getChapterSlug(slug));
-  out.write(`${slug}/index.html`, renderColumnPage({ site, column, marks, variants, downloads }));
+  const intake = listColumnRows(gradebook.folder, slug);
+  out.write(`${slug}/index.html`, renderColumnPage({ site, column, marks, variants, downloads, intake }));
 }
 
 /** Canvas and Moodle show a team's feedback to all of its members, so it must leave out what concerns only one. */

@@ -1,8 +1,8 @@
 import type { VNode } from "preact";
 import { formatNumber, pluralize } from "#lib/text";
-import { getColumnKey } from "../gradebook/columns.ts";
 import type { OutputFolder } from "../reports/output-folder.ts";
 import { formatPercent, Heading, Listing, renderPage } from "../reports/page.tsx";
+import { getColumnKey } from "../settings/columns.ts";
 import type { ChapterSimilarity } from "./compare-chapter.ts";
 import { leadThresholds, minGroupSize, type SimilarityLead } from "./find-leads.ts";
 import { listFragments, type SourceExcerpt } from "./fragments.ts";

@@ -7,7 +7,7 @@ import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath, suitePath } from "#engine/course/paths.ts";
 import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
 import { createTestFolder } from "#support/test-folder.ts";
-import type { GradebookColumn } from "../gradebook/gradebook.ts";
+import type { GradebookColumn } from "../marking/mark-types.ts";
 import { OutputFolder } from "../reports/output-folder.ts";
 import { sampleGradebook, samplePart, sampleSubmission } from "../reports/sample-gradebook.ts";
 import { compareChapter, readSuites } from "./compare-chapter.ts";

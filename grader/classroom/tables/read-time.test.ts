@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parsePolicy } from "../gradebook/read-policy.ts";
+import { parsePolicy } from "../settings/read-policy.ts";
 import { createTimeReader } from "./read-time.ts";
 
 const timeZone = "Europe/Berlin";

@@ -1,7 +1,7 @@
 /* Reads the times in class.json and in tables, as people type them and as spreadsheets and platforms write them. */
 
 import * as en from "chrono-node/en";
-import { resolveTime } from "../gradebook/class-time.ts";
+import { resolveTime } from "./class-time.ts";
 
 /** A time in ISO 8601 with an offset, or what is wrong with the text, as a clause that can follow it after a comma. */
 export type TimeReading = { readonly time: string } | { readonly problem: string };

@@ -1,41 +1,35 @@
 import { availableParallelism } from "node:os";
-import {
-  assertPointsPossible,
-  assertTeamsUnchanged,
-  storeIntake,
-} from "#classroom/gradebook/build-gradebook.ts";
-import {
-  type ClassFolder,
-  classFiles,
-  classFlag,
-  lockClassFolder,
-  readClassFolder,
-} from "#classroom/gradebook/class-folder.ts";
-import {
-  getChapterSlug,
-  getColumnKey,
-  listChapterColumns,
-  selectColumns,
-} from "#classroom/gradebook/columns.ts";
-import { hashJson } from "#classroom/gradebook/hash.ts";
+import { assertPointsPossible, assertTeamsUnchanged } from "#classroom/gradebook/check-settings.ts";
+import { gradeWithDoubts } from "#classroom/gradebook/grade-class.ts";
+import { migrateFolder } from "#classroom/gradebook/migrate.ts";
 import { assertCurrentPoints } from "#classroom/gradebook/points-rule.ts";
-import { answersTo, findSubmitter, normalizeName, type Submitter } from "#classroom/gradebook/roster.ts";
-import { GradebookStore } from "#classroom/gradebook/store.ts";
 import { assertSameTerm, recordTerm } from "#classroom/gradebook/term.ts";
-import { type BatchOptions, gradeClass } from "#classroom/grading/batch.ts";
+import type { BatchOptions } from "#classroom/grading/batch.ts";
 import type { JobRunner } from "#classroom/grading/job.ts";
 import { createQueueRunner, loadBullMq, startQueueWorker } from "#classroom/grading/queue.ts";
 import { parseQueueAddress, type QueueAddress } from "#classroom/grading/queue-connection.ts";
 import { createVerifiedSandboxCommand, runJob } from "#classroom/grading/run-job.ts";
 import { selectChapters } from "#classroom/handout/build.ts";
 import { assertProtocolsAreRecorded } from "#classroom/handout/changed-stubs.ts";
+import { classFiles, classFlag, lockClassFolder } from "#classroom/settings/class-files.ts";
+import {
+  getChapterSlug,
+  getColumnKey,
+  listChapterColumns,
+  selectColumns,
+} from "#classroom/settings/columns.ts";
+import { answersTo, findSubmitter, normalizeName, type Submitter } from "#classroom/settings/roster.ts";
+import { hashJson } from "#classroom/store/hash.ts";
+import { GradebookStore } from "#classroom/store/store.ts";
+import { type ClassFolder, readClassFolder } from "#classroom/work/class-folder.ts";
+import { listCollectedColumns } from "#classroom/work/filed-downloads.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import type { SandboxCommand } from "#engine/runner/worker/sandbox-client/sandbox-pool.ts";
 import { joinWords, pluralize } from "#lib/text";
 import { UsageError } from "#support/usage-error.ts";
 import { type ParsedArguments, parseArguments, parseInteger } from "../args.ts";
-import { hasTestUpload, readDownload, readPlatformFacts } from "../class-download.ts";
-import { createProgressPrinter, previewMarks, printLine, publishMarks } from "../class-output.ts";
+import { readDownload } from "../class-download.ts";
+import { createProgressPrinter, previewMarks, printLine, publishMarks, storeLog } from "../class-output.ts";
 
 const flags = {
   class: classFlag,
@@ -54,6 +48,10 @@ const flags = {
     placeholder: "Europe/Berlin",
     description: "the time zone of the times in that file (default: the class's)",
   },
+  taken: {
+    placeholder: "TIME",
+    description: 'when the export was downloaded, or "now" (default: when its files were last modified)',
+  },
   "on-time": { description: "count work whose time is unknown as on time" },
   "confirm-chapters": {
     description: "accept an export that seems to be for another deadline than --chapters",
@@ -61,7 +59,9 @@ const flags = {
   only: { placeholder: "LOGIN", description: "grade only these students or teams, separated by commas" },
   regrade: { description: "replace the stored results that came from an earlier grader or earlier tests" },
   fresh: { description: "grade again even what is up to date; outdated results still need --regrade" },
-  reassign: { description: "accept that the roster changes the teams of chapters that have marks" },
+  reassign: {
+    description: "accept that the roster or the platform's groups change the teams of graded work",
+  },
   jobs: {
     placeholder: "N",
     description: "the number of submissions to read or grade in parallel (default: one per CPU core)",
@@ -91,29 +91,32 @@ export async function command(args: string[]): Promise<number> {
     Object.keys(values).every((name) => /^(queue|jobs)$/.test(name))
   )
     return await runAsWorker(queue, jobs);
-  const stored = readClassFolder(values.class, chaptersRoot, { keepsTestStudent: true });
+  const { path } = readClassFolder(values.class, chaptersRoot);
+  if (!values["dry-run"]) await lockClassFolder(path);
+  const stored = await migrateFolder(
+    readClassFolder(path, chaptersRoot, { keepsTestStudent: exports.length > 0 }),
+  );
   const chapters = chooseChapters(stored, exports, values);
-  const newFacts = readPlatformFacts(stored, exports, chapters, values);
-  const readFolder = (keepsTestStudent: boolean) =>
-    readClassFolder(stored.path, stored.root, { newFacts, keepsTestStudent });
-  let folder = readFolder(true);
   const slugs = [...new Set(chapters.map(getChapterSlug))];
   assertProtocolsAreRecorded(chaptersRoot, slugs);
-  await assertPointsPossible(folder);
-  const includes = chooseSubmitters(folder, chapters, values);
-  assertSameTerm(folder);
-  if (!values["dry-run"]) await lockClassFolder(folder.path);
-  if (!values.reassign) assertTeamsUnchanged(folder);
-  assertCurrentPoints(folder, values.regrade && values.only === undefined ? slugs : []);
+  await assertPointsPossible(stored);
+  assertSameTerm(stored);
+  if (!values.reassign) assertTeamsUnchanged(stored);
+  assertCurrentPoints(stored, values.regrade && values.only === undefined ? slugs : []);
   const download =
-    exports.length > 0 ? await readDownload(folder, exports, chapters, values, jobs) : undefined;
-  folder = readFolder(hasTestUpload(folder, download));
+    exports.length > 0 ? await readDownload(stored, exports, chapters, values, jobs) : undefined;
+  const folder = download?.folder ?? stored;
+  const includes = chooseSubmitters(folder, chapters, values);
   let failures = 0;
   const printProgress = createProgressPrinter();
   const storeAndGrade = async (target: ClassFolder) => {
-    if (download) storeIntake(target, chapters, { ...download, platformFacts: Object.fromEntries(newFacts) });
+    const store = new GradebookStore(target.path);
+    for (const pack of download?.packs ?? []) store.writePack(pack);
+    // Nothing counts until this write, so an interrupted intake changes no mark.
+    if (folder.log !== stored.log || !store.isCurrent()) storeLog(target);
     await gradeSubmissions(target, queue, {
       chapters: slugs,
+      otherChapters: download ? folder.chapters.filter((slug) => !slugs.includes(slug)) : [],
       jobs,
       includes,
       isRegrade: values.regrade ?? false,
@@ -147,7 +150,7 @@ export async function command(args: string[]): Promise<number> {
 
 /** Returns the columns to collect or regrade. */
 function chooseChapters(
-  { root, path, policy, chapters: slugs }: ClassFolder,
+  { root, policy, downloads, chapters: slugs }: ClassFolder,
   exports: readonly string[],
   values: Flags,
 ): string[] {
@@ -164,12 +167,11 @@ function chooseChapters(
     assertOneInstallmentEach(named ?? listed);
     return named ?? listed;
   }
-  const needless = (["times", "time-zone", "on-time", "confirm-chapters"] as const).find(
+  const needless = (["times", "time-zone", "taken", "on-time", "confirm-chapters"] as const).find(
     (name) => values[name] !== undefined,
   );
   if (needless) throw new UsageError(`--${needless} applies to the intake of an export, but none was given.`);
-  const store = new GradebookStore(path);
-  const collected = listed.filter((slug) => store.hasColumn(slug));
+  const collected = listed.filter((slug) => listCollectedColumns(downloads).has(slug));
   const chosen = collected.filter((slug) => named?.includes(slug) ?? true);
   const absent = named
     ? named.find((slug) => !chosen.map(getChapterSlug).includes(getChapterSlug(slug)))
@@ -225,7 +227,7 @@ async function gradeSubmissions(
       sandbox ??= createVerifiedSandboxCommand();
       save(await runJob(folder.root, job, await sandbox));
     };
-    return await gradeClass(folder, { ...options, run });
+    return await gradeWithDoubts(folder, { ...options, run });
   }
   const sandbox = await createVerifiedSandboxCommand();
   const runner = await createQueueRunner(queue, folder.root, folder.path);
@@ -233,7 +235,7 @@ async function gradeSubmissions(
   console.log(`Using the queue ${runner.name}. A machine that names another has a different course or key.`);
   try {
     // Enqueue everything at once, and let each worker take jobs at its own pace.
-    await gradeClass(folder, { ...options, jobs: 1000, run: runner.run });
+    await gradeWithDoubts(folder, { ...options, jobs: 1000, run: runner.run });
   } finally {
     await Promise.all([worker.close(), runner.close()]);
   }

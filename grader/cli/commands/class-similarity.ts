@@ -1,13 +1,14 @@
 import { join } from "node:path";
 import { readGradebook } from "#classroom/gradebook/build-gradebook.ts";
-import { classFiles, classFlag, readClassFolder } from "#classroom/gradebook/class-folder.ts";
-import { getChapterSlug, selectColumns } from "#classroom/gradebook/columns.ts";
 import { selectChapters } from "#classroom/handout/build.ts";
 import { getClassTitle } from "#classroom/reports/marks.ts";
 import { OutputFolder } from "#classroom/reports/output-folder.ts";
 import { writeAssets } from "#classroom/reports/page.tsx";
+import { classFiles, classFlag } from "#classroom/settings/class-files.ts";
+import { getChapterSlug, selectColumns } from "#classroom/settings/columns.ts";
 import { compareChapter } from "#classroom/similarity/compare-chapter.ts";
 import { writeSimilarityPages } from "#classroom/similarity/similarity-page.tsx";
+import { readClassFolder } from "#classroom/work/class-folder.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";
 import { pluralize } from "#lib/text";

@@ -1,6 +1,5 @@
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { join, posix } from "node:path";
-import { getDeadlineEndMs } from "#classroom/gradebook/class-time.ts";
+import { join } from "node:path";
 import {
   type ChapterCatalog,
   isNamedLike,
@@ -10,6 +9,7 @@ import {
   type UploadedFile,
   ungradedFileName,
 } from "#classroom/intake/select-files.ts";
+import { getDeadlineEndMs } from "#classroom/tables/class-time.ts";
 import { addLayers } from "#engine/compiler/add-layers.ts";
 import { compileFiles } from "#engine/compiler/compile-files.ts";
 import { readSubmissionSource } from "#engine/compiler/compile-folder.ts";
@@ -88,8 +88,8 @@ export async function packChapters(
     const work = works.find(({ chapter }) => chapter === slug);
     if (work?.problem) throw new UsageError(`No archive was written. ${work.problem}`);
     const files = work?.files ?? {};
-    for (const [name, text] of Object.entries(files))
-      packed.set(toExercisePath(slug, name), await readOriginal(work?.edited ?? [], name, text));
+    for (const [name, bytes] of Object.entries(work?.bytes ?? {}))
+      packed.set(toExercisePath(slug, name), bytes);
     const compiled = compileFiles(rejectUnparsable(toPackedSource(root, { chapter: slug, files })));
     unwritten.push(
       ...compiled.todos.flatMap(({ part }) => (slug.startsWith(getChapterNumber(part)) ? part : [])),
@@ -133,13 +133,6 @@ export async function packChapters(
     ({ chapter, files }) => slugs.includes(chapter) && Object.keys(files).length > 0,
   );
   return { lines, hasErrors: errors.length > 0, graded };
-}
-
-/** Returns the bytes from which a selected text was read. Their file may have another name, such as "hash.ts.txt". */
-async function readOriginal(sources: readonly UploadedFile[], name: string, text: string): Promise<Buffer> {
-  const named = sources.filter((file) => isNamedLike(file, posix.basename(name)));
-  const contents = await Promise.all(named.map((file) => file.read()));
-  return contents.find((bytes) => decodeText(bytes) === text) ?? Buffer.from(text);
 }
 
 /** Keeps the parts that are due: in a class, by their chapter's next deadline, and otherwise all but the stretch parts. */

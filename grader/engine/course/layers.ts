@@ -153,10 +153,10 @@ export function toExercisePath(slug: string, file: string): string {
 }
 
 /** Renames a layer's files to what they are called in the submission that imports them. */
-export function toLayerFiles(
+export function toLayerFiles<Content>(
   layer: string,
-  files: { readonly [file: string]: string },
-): { [file: string]: string } {
+  files: { readonly [file: string]: Content },
+): { [file: string]: Content } {
   return Object.fromEntries(Object.entries(files).map(([file, text]) => [`${layer}/${file}`, text]));
 }
 

@@ -12,6 +12,8 @@ test.each([
   ["lib/random/a.ts", "#lib/sim", "lib/random may import no other module"],
   ["grader/cli/a.ts", "node:child_process", "use #support/subprocess.ts"],
   ["grader/cli/a.test.ts", "child_process", "use #support/subprocess.ts"],
+  ["grader/classroom/work/a.ts", "../marking/b.ts", "classroom/work must not import classroom/marking"],
+  ["grader/classroom/new/a.ts", "../store/b.ts", "classroom/new is not a known folder"],
   ["lib/sim/a.ts", "./b", "file extension"],
   ["exercises/05-a/b.ts", "#protocol/04-c", "exercises may import only #lib, #protocol/05-a"],
   ["solutions/05-a/b.ts", "../04-c/d.ts", "solutions may import only"],
@@ -50,6 +52,7 @@ test.each([
 
 test.each([
   ["lib/nemesis/a.ts", "#lib/sim"],
+  ["grader/classroom/marking/a.ts", "../work/b.ts"],
   ["lib/check/sessions/a.ts", "../graph.ts"],
   ["lib/sim/a.test.ts", "vitest"],
   ["exercises/05-a/b.ts", "./ring.ts"],

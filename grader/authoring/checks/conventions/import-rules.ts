@@ -52,6 +52,23 @@ export const graderPackages: readonly string[] = [
   "cli",
 ];
 
+/** The folders of grader/classroom/, in the order in which work passes through them. Each may import only those before it. */
+const classroomFolders: readonly string[] = [
+  "tables",
+  "settings",
+  "store",
+  "intake",
+  "work",
+  "grading",
+  "marking",
+  "gradebook",
+  "reports",
+  "handout",
+  "exams",
+  "similarity",
+  "interviews",
+];
+
 /** The package that each of a chapter's folders plugs into, and whose rank it shares. */
 const hostPackages: { readonly [folder: string]: string } = {
   substitute: "engine/course",
@@ -105,6 +122,7 @@ export function checkImport(path: string, specifier: string, isTypeOnly = false)
   return (
     checkSubmissionImport(path, slug, specifier, target) ??
     checkRank(path, target) ??
+    checkClassroomOrder(path, target) ??
     (slug ? undefined : checkGenericImport(path, specifier, isTypeOnly, target)) ??
     (slug && isScenarioFile(path) ? checkScenarioImport(slug, specifier, target) : undefined) ??
     checkPrefix(path, specifier, target)
@@ -169,6 +187,16 @@ function checkRank(path: string, target = ""): string | undefined {
   if (unknown) return `grader/${unknown} is not a known package`;
   return graderPackages.indexOf(to) > graderPackages.indexOf(from)
     ? `grader/${from} must not import grader/${to}, which has a higher rank`
+    : undefined;
+}
+
+function checkClassroomOrder(path: string, target = ""): string | undefined {
+  const [from, to] = [path, target].map((file) => /^grader\/classroom\/([^/]+)\//.exec(file)?.[1]);
+  if (!from || !to || isTestFile(path) || posix.basename(path).startsWith("test-")) return undefined;
+  const unknown = [from, to].find((name) => !classroomFolders.includes(name));
+  if (unknown) return `grader/classroom/${unknown} is not a known folder`;
+  return classroomFolders.indexOf(to) > classroomFolders.indexOf(from)
+    ? `classroom/${from} must not import classroom/${to}, which comes after it`
     : undefined;
 }
 

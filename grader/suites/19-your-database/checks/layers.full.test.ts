@@ -4,10 +4,11 @@ import { appendFileSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSyn
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { readGradebook } from "#classroom/gradebook/build-gradebook.ts";
-import { initClassFolder, readClassFolder } from "#classroom/gradebook/class-folder.ts";
 import { buildHandout } from "#classroom/handout/build.ts";
 import { describeConfined } from "#classroom/intake/test-exports.ts";
 import { listColumnMarks } from "#classroom/reports/marks.ts";
+import { initClassFolder } from "#classroom/settings/class-files.ts";
+import { readClassFolder } from "#classroom/work/class-folder.ts";
 import { exercisePath, projectRoot } from "#engine/course/paths.ts";
 import { buildPartReport, readReport } from "#engine/report/json.ts";
 import { Grader } from "#engine/runner/grader.ts";

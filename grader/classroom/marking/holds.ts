@@ -1,0 +1,161 @@
+/*
+ * Stage 4 of marking (see marks.ts): the marks are computed again under each doubt, and those that move, up or down, are held.
+ * A held mark has no points and no submission, so no report or export can show a number for it.
+ */
+
+import type { GradingPolicy } from "../settings/policy.ts";
+import type { Student } from "../settings/roster.ts";
+import type { WorkVersion } from "../store/store.ts";
+import type { CollectedWork } from "../work/class-work.ts";
+import {
+  addSubmissions,
+  type ColumnWork,
+  type Doubt,
+  nameDoubt,
+  type Submission,
+} from "../work/column-work.ts";
+import { type CountedAssignment, sumAssignment } from "./counted-work.ts";
+import { describeSource } from "./earned-points.ts";
+import type { MarkSource } from "./eligible-work.ts";
+import type { GradebookAssignment } from "./mark-types.ts";
+
+/** A doubt, with the column whose work it changes. */
+export type ColumnDoubt = Doubt & { readonly column: string };
+
+const isGraded = (store: MarkSource, { version }: Submission) =>
+  Boolean(version && store.readResult(version)?.parts[0]);
+
+/** Returns the work that has results, and the doubts about it. Work without a result is one of those, since it might earn anything. */
+export function separateUngraded(
+  store: MarkSource,
+  { work, doubts }: CollectedWork,
+): { work: ColumnWork; doubts: ColumnDoubt[] } {
+  const ungraded = work.submissions.filter((one) => !isGraded(store, one));
+  const all = [
+    ...doubts,
+    ...ungraded.map((one) => ({ ...explainUngraded(store, work, one), apply: addSubmissions([one]) })),
+  ];
+  return {
+    work: { ...work, submissions: work.submissions.filter((one) => !ungraded.includes(one)) },
+    doubts: all.map((doubt) => ({ ...doubt, column: work.column })),
+  };
+}
+
+function explainUngraded(
+  store: MarkSource,
+  { submitter }: ColumnWork,
+  submission: Submission,
+): Omit<Doubt, "apply"> {
+  const { version, id } = submission;
+  const name = nameDoubt(submitter.name, id);
+  const { problem } = (version && store.readResult(version)) ?? {};
+  if (problem !== undefined)
+    return {
+      name,
+      cause: `The grader failed on ${describeSource(submission)}. ${problem}`,
+      step: "Remove the cause and run `npm run class grade` again, or set the mark with an override.",
+    };
+  if (version && store.readFiles(version))
+    return {
+      cause: "A submission is waiting to be graded.",
+      step: "Run `npm run class grade` without --only or --chapters.",
+    };
+  return {
+    name,
+    cause: `The gradebook folder has lost the files of ${describeSource(submission)}.`,
+    step: "Restore the folder from your backup, or grade their download again.",
+  };
+}
+
+/** One student's work, and the function that marks it. */
+export interface StudentReading {
+  readonly works: readonly ColumnWork[];
+  readonly counted: readonly CountedAssignment[];
+  mark(works: readonly ColumnWork[]): readonly CountedAssignment[];
+}
+
+/**
+ * Returns the doubts that hold each column, and the ungraded versions in them, whose results might show that they needn't.
+ *
+ * @param freeDays The student's free late days. Work without a time may have taken any number of them from another deadline.
+ */
+export function findHolds(
+  store: MarkSource,
+  own: StudentReading,
+  doubts: readonly ColumnDoubt[],
+  freeDays: number,
+) {
+  const holds = new Map<string, ColumnDoubt[]>();
+  const ungraded: WorkVersion[] = [];
+  const examine = (some: readonly ColumnDoubt[], isCombined: boolean) => {
+    const works = own.works.map((work) =>
+      some.reduce((one, { column, apply }) => (column === work.column ? apply(one) : one), work),
+    );
+    const added = works.flatMap(({ submissions }) => submissions);
+    const delays = added.some(({ mayBeLate }) => mayBeLate) ? freeDays : 0;
+    const readings = Array.from({ length: delays + 1 }, (_, days) =>
+      works.map((work) => delayUndated(work, days)),
+    );
+    const changed = readings.flatMap((reading) => listChangedColumns(own.counted, own.mark(reading), some));
+    const held = [...new Set(changed)].filter((column) => !isCombined || !holds.has(column));
+    for (const column of held) holds.getOrInsert(column, []).push(...some);
+    for (const submission of held.length > 0 ? added : [])
+      if (submission.version && !isGraded(store, submission)) ungraded.push(submission.version);
+    return held.length > 0;
+  };
+  const harmless = doubts.filter((doubt) => !examine([doubt], false));
+  // Two doubts can change a mark together that neither changes alone, as with a better file and a later deadline.
+  if (harmless.length > 1) examine(harmless, true);
+  return { holds, ungraded };
+}
+
+function delayUndated(work: ColumnWork, days: number): ColumnWork {
+  return {
+    ...work,
+    submissions: work.submissions.map((one) => (one.mayBeLate ? { ...one, statedDaysLate: days } : one)),
+  };
+}
+
+function listChangedColumns(
+  before: readonly CountedAssignment[],
+  after: readonly CountedAssignment[],
+  doubts: readonly ColumnDoubt[],
+) {
+  const isSame = (a: { points: number | undefined; isExcused?: boolean }, b: typeof a | undefined) =>
+    a.points === b?.points && a.isExcused === b?.isExcused;
+  return before.flatMap(({ mark, columns }, i) => {
+    const other = after[i];
+    const isTotalSame = isSame(mark, other?.mark);
+    if (mark.override && isTotalSame) return [];
+    const changed = columns.filter((column, k) => !isSame(column.mark, other?.columns[k]?.mark));
+    const doubted = columns.filter(
+      (one) => !isTotalSame && doubts.some(({ column }) => column === one.mark.column),
+    );
+    return (changed.length > 0 ? changed : doubted).map((column) => column.mark.column);
+  });
+}
+
+/** Blanks the held marks of an assignment. */
+export function applyHolds(
+  policy: GradingPolicy,
+  assignment: GradebookAssignment,
+  counted: CountedAssignment,
+  student: Student,
+  holds: ReadonlyMap<string, readonly ColumnDoubt[]>,
+): CountedAssignment {
+  if (!counted.columns.some(({ mark }) => holds.has(mark.column))) return counted;
+  const columns = counted.columns.map(({ mark, work }) => {
+    const own = holds
+      .get(mark.column)
+      ?.map(({ name, cause, step }) => ({ ...(name && { name }), cause, step }));
+    const blank = { status: "held" as const, points: undefined, submission: undefined, otherSubmissions: [] };
+    return { work, mark: own ? { ...mark, ...blank, holds: own, heldSubmission: mark.submission } : mark };
+  });
+  const total = sumAssignment(
+    policy,
+    assignment,
+    columns.map(({ mark }) => mark),
+    student,
+  );
+  return { columns, mark: { ...total, points: undefined } };
+}

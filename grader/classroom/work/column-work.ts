@@ -1,0 +1,110 @@
+/*
+ * What marking is given: a submitter's work on a column, and the doubts about it.
+ *
+ * A *doubt* is another reading of the stored data, such as "this unused file is ring.ts" or "this entry is Ada's". It is a function from
+ * the work to what the work would then be. Marking computes the marks under each reading too, and holds those that move.
+ */
+
+import type { DeadlineExtension } from "../settings/policy.ts";
+import type { Submitter } from "../settings/roster.ts";
+import type { SubmissionPlatform } from "../store/download.ts";
+import { hashJson } from "../store/hash.ts";
+import type { WorkVersion } from "../store/store.ts";
+
+/** The place that a submission came from. */
+export interface SubmissionOrigin {
+  readonly platform: SubmissionPlatform;
+  /** The exact names of the download's top-level entries, which are untrusted. */
+  readonly entries: readonly string[];
+  readonly commit?: string | undefined;
+  /** This is set if the platform says that the student saved the work, but never submitted it. */
+  readonly isDraft?: boolean | undefined;
+  /** Sentences for the student that name the files that were left out. */
+  readonly ignored?: readonly string[];
+}
+
+/** One version of a submitter's work on a chapter, with its time. */
+export interface Submission {
+  /** Identifies it in the history of a mark. */
+  readonly id: string;
+  /** This is undefined if the work can't be read, so that it might earn anything. */
+  readonly version: WorkVersion | undefined;
+  readonly origin: SubmissionOrigin;
+  /** The time in ISO 8601. Work without one is punctual, unless `mayBeLate` is set, which it can be only in a doubt. */
+  readonly submittedAt: string | undefined;
+  readonly mayBeLate?: boolean;
+  /** The days by which it is late, if the platform's word replaces the calculation. */
+  readonly statedDaysLate?: number | undefined;
+  /** The times at which its download was taken and first received, in ISO 8601. */
+  readonly takenAt: string;
+  readonly receivedAt: string;
+  /** Whether it came with another assignment or installment. */
+  readonly isForOtherColumn: boolean;
+  /** The column whose attempts it uses. */
+  readonly attemptsOf: string;
+}
+
+/** What one student or team has handed in for one column. */
+export interface ColumnWork {
+  readonly column: string;
+  readonly submitter: Submitter;
+  /** The submitter's own deadline, which is that of the extension if they have one. */
+  readonly due: string | undefined;
+  readonly extension: DeadlineExtension | undefined;
+  readonly submissions: readonly Submission[];
+  /** The latest time at which a download is known to have had all of their work. A 0 needs that to be after the deadline. */
+  readonly checkedMs: number;
+  /** The logins that the platform excuses, and whether it would take its own penalty off. Only a doubt sets these. */
+  readonly excused?: readonly string[];
+  readonly isDeducted?: boolean;
+}
+
+/** Another reading of the stored data. Only the instructor may see its text, which can quote any download. */
+export interface Doubt {
+  /** The name by which class.json settles it, if it can. Doubts with one name are settled together. */
+  readonly name?: string;
+  readonly cause: string;
+  /** What to do if the reading is right. */
+  readonly step: string;
+  /** Whether that is to add its name to `accept`. */
+  readonly isAcceptable?: boolean;
+  /** The member whom it concerns, unless it concerns the whole team. */
+  readonly login?: string;
+  /** The reason why an upload can't be counted, which its owner may see. */
+  readonly rejection?: string;
+  apply(work: ColumnWork): ColumnWork;
+}
+
+/** Returns the name of a doubt, such as "final.zip#3f2a9c". `identity` mustn't depend on which download showed it. */
+export function nameDoubt(label: string, ...identity: readonly unknown[]): string {
+  const plain = label.replace(/[^\p{L}\p{N}._@+-]+/gu, "-").slice(0, 40);
+  return `${plain}#${hashJson([label, ...identity]).slice(0, 6)}`;
+}
+
+/** Returns the fields of a doubt that `accept` settles. `condition` completes "If …". */
+export function offerAccepting(
+  name: string,
+  condition: string,
+): Pick<Doubt, "name" | "step" | "isAcceptable"> {
+  return { name, isAcceptable: true, step: `If ${condition}, add "${name}" to "accept" in class.json.` };
+}
+
+/** Returns the reading in which some more submissions count. */
+export function addSubmissions(added: readonly Submission[]): Doubt["apply"] {
+  return (work) => ({ ...work, submissions: [...work.submissions, ...added] });
+}
+
+/** Returns the reading in which the submissions with one time are replaced, or dropped if `change` returns nothing. */
+export function changeSubmissions(
+  timeMs: number,
+  change: (submission: Submission) => Submission | [],
+): Doubt["apply"] {
+  const hasTime = ({ submittedAt = "" }: Submission) => Date.parse(submittedAt) === timeMs;
+  return (work) => ({
+    ...work,
+    submissions: work.submissions.flatMap((one) => (hasTime(one) ? change(one) : one)),
+  });
+}
+
+/** Formats a time in ISO 8601, in UTC. */
+export const formatInstant = (timeMs: number): string => new Date(timeMs).toISOString().replace(".000", "");

@@ -1,0 +1,97 @@
+/* Decides which of the platform's assignments each download came from, and when it was taken. */
+
+import { getColumnKey } from "../settings/columns.ts";
+import type { GradingPolicy } from "../settings/policy.ts";
+import { type DownloadLog, isInForce, type StoredDownload } from "../store/download.ts";
+import { parseTime } from "../tables/read-time.ts";
+
+/** A download that is in force. */
+export interface FiledDownload extends StoredDownload {
+  /** The columns of the assignment that it came from, which are all that its table speaks of. */
+  readonly home: readonly string[];
+  /** Those, and any earlier columns that were named with them and have no download of their own. */
+  readonly covered: readonly string[];
+}
+
+/** Returns whether two lists of columns have one in common. */
+export const overlaps = (a: readonly string[], b: readonly string[]): boolean =>
+  a.some((column) => b.includes(column));
+
+/** Returns what a download has that only another one of the same assignment would have too. */
+function listTraits({ table, uploads }: StoredDownload): Set<string> {
+  return new Set([
+    ...table.moodle.flatMap(({ id, email, timeMs }) => (timeMs ? `${id} ${email} ${timeMs}` : [])),
+    ...table.canvas.flatMap(({ userId, timeMs }) => (timeMs ? `${userId} ${timeMs}` : [])),
+    ...uploads.map(({ entries, hash }) => `${entries} ${hash}`),
+  ]);
+}
+
+/**
+ * Returns the downloads in force, in an order that doesn't depend on when they were passed. One that was named for several deadlines
+ * belongs to the latest, unless it was also named for only one of them.
+ */
+export function fileDownloads({ downloads: all }: DownloadLog): FiledDownload[] {
+  const downloads = all
+    .filter(isInForce)
+    .sort((a, b) => a.modifiedMs - b.modifiedMs || (a.id < b.id ? -1 : 1));
+  const traits = new Map(downloads.map((download) => [download, listTraits(download)]));
+  const filed = downloads.map((download) => {
+    const { assignments, columnCount, isMigrated } = download;
+    const known = downloads
+      .filter((other) => other.assignments.length === 1 && !isMigrated)
+      .filter((other) => !traits.get(download)?.isDisjointFrom(traits.get(other) ?? new Set()));
+    const [own = []] = [
+      ...assignments.filter((columns) => known.some((other) => overlaps(columns, other.assignments.flat()))),
+      ...assignments,
+    ];
+    // Naming only some of an assignment's chapters doesn't make its download theirs alone.
+    const siblings = known.filter(
+      (other) => other.columnCount === columnCount && overlaps(own, other.assignments.flat()),
+    );
+    const home = [...new Set([...own, ...siblings.flatMap((other) => other.assignments.flat())])].sort();
+    return { ...download, home, earlier: assignments.slice(assignments.indexOf(own) + 1).flat() };
+  });
+  const homes = filed.flatMap(({ home }) => home);
+  return filed.map(({ earlier, ...download }) => ({
+    ...download,
+    covered: [...download.home, ...earlier.filter((column) => !homes.includes(column))],
+  }));
+}
+
+/** Lists the columns that any download was named for. They are the ones that have marks. */
+export function listCollectedColumns(downloads: readonly StoredDownload[]): Set<string> {
+  return new Set(downloads.flatMap(({ assignments }) => assignments.flat()));
+}
+
+/**
+ * Returns the time at which a download was taken. That is when its files were last modified, unless its table shows otherwise, or the
+ * instructor says so. Passing the same files again later doesn't make them newer.
+ */
+export function findTakenMs(
+  download: FiledDownload,
+  all: readonly FiledDownload[],
+  policy: GradingPolicy,
+): number {
+  if (download.takenMs !== undefined) return download.takenMs;
+  const { table, modifiedMs, home } = download;
+  const same = all.filter((other) => other.modifiedMs === modifiedMs && other.source === download.source);
+  const stated = same.flatMap(({ takenMs }) => takenMs ?? []);
+  if (stated.length > 0) return Math.min(...stated);
+  const classDue = policy.chapters[getColumnKey(home[0] ?? "")]?.due;
+  const spans = [
+    ...table.moodle.flatMap(({ overdue, extension: due = classDue }) =>
+      overdue && due
+        ? { minMs: Date.parse(due) + overdue.minMs, maxMs: Date.parse(due) + overdue.maxMs }
+        : [],
+    ),
+    ...table.canvas.flatMap(({ overdueMs, due }) =>
+      overdueMs && due ? { minMs: Date.parse(due) + overdueMs, maxMs: Date.parse(due) + overdueMs } : [],
+    ),
+  ];
+  const submitted = [...table.moodle, ...table.canvas, ...table.records].map(({ timeMs }) => timeMs ?? 0);
+  const newestMs = Math.max(0, ...submitted, ...table.gradescope.map(({ time }) => parseTime(time) ?? 0));
+  // A worksheet doesn't say who has a later due date of their own, so the row that is the most overdue is the one to go by.
+  const [{ minMs = 0, maxMs = Infinity } = {}] = spans.sort((a, b) => b.minMs - a.minMs);
+  const receivedMs = Math.min(...same.map(({ receivedAt }) => Date.parse(receivedAt)));
+  return Math.min(receivedMs, Math.max(newestMs, minMs, Math.min(modifiedMs, maxMs)));
+}

@@ -1,0 +1,181 @@
+/* The table that accounts for every entry of a download. */
+
+import { pluralize } from "#lib/text";
+import { toPrintable } from "../intake/printable.ts";
+import { formatNames } from "../intake/select-files.ts";
+import { getChapterSlug, getColumnKey, listChapterColumns } from "../settings/columns.ts";
+import { getDeadline } from "../settings/policy.ts";
+import { normalizeName, type Submitter } from "../settings/roster.ts";
+import type { StoredWork } from "../store/download.ts";
+import { countDaysLate, toLocalTime } from "../tables/class-time.ts";
+import { type Arrival, listArrivals } from "./arrivals.ts";
+import type { ClassFolder } from "./class-folder.ts";
+import { collectClassWork } from "./class-work.ts";
+import { formatInstant } from "./column-work.ts";
+import type { FiledDownload } from "./filed-downloads.ts";
+import { listStrays } from "./owner-doubts.ts";
+import { dateArrival, type Sighting, selectVersions, type WorkScope } from "./sightings.ts";
+import { explainRejection } from "./upload-doubts.ts";
+
+/** One row of the table. Its text contains no control characters, but isn't escaped for HTML or CSV. */
+export interface IntakeRow {
+  /**
+   * "merged" means that the entry was taken together with others from the same submitter. A "mismatch" has no entry,
+   * and says where the platform disagrees with class.json or the roster.
+   */
+  readonly outcome: "taken" | "merged" | "ignored" | "rejected" | "missing" | "mismatch";
+  /** The name of the download's entry. It is empty for missing work. */
+  readonly entry: string;
+  /** This is undefined if the entry matches nobody on the roster, or several people. */
+  readonly submitter: string | undefined;
+  readonly details: readonly string[];
+}
+
+const outcomes: readonly IntakeRow["outcome"][] = [
+  "taken",
+  "merged",
+  "ignored",
+  "rejected",
+  "missing",
+  "mismatch",
+];
+
+/** Returns a row for each entry of a download, and for each submitter who has no work on one of its columns. */
+export function listDownloadRows(folder: ClassFolder, download: FiledDownload): IntakeRow[] {
+  const missing = new Map<string, string[]>();
+  for (const column of download.covered)
+    for (const { work, rejections, uploads } of collectClassWork(folder).get(column)?.values() ?? [])
+      if (work.submissions.length + rejections.length === 0 && (download.form !== "single" || uploads[0]))
+        missing.getOrInsert(work.submitter.name, []).push(getColumnKey(column));
+  const rows = listArrivals(folder).flatMap((one) =>
+    one.download === download ? describeArrival(folder, one) : [],
+  );
+  for (const { outcome, submitter = "" } of rows) if (outcome === "rejected") missing.delete(submitter);
+  return [
+    ...rows,
+    ...download.skipped.map(({ entry, reason }) => createRow("ignored", entry, undefined, [reason])),
+    ...[...missing].map(([name, keys]) =>
+      createRow("missing", "", name, [`There is no work on chapter ${keys.join(", ")}.`]),
+    ),
+  ];
+}
+
+/** Returns the rows of each submitter's latest upload for a column, and those of the entries without an owner. */
+export function listColumnRows(folder: ClassFolder, column: string): IntakeRow[] {
+  const own = listArrivals(folder).filter(
+    ({ download, upload }) =>
+      download.covered.includes(column) && (upload.pinned?.column ?? column) === column,
+  );
+  const byOwner = Map.groupBy(own, ({ owner, upload }) => normalizeName(owner?.name ?? `/${upload.entries}`));
+  return [...byOwner.values()].flatMap((all) =>
+    all
+      .filter(({ download }) => download === all.at(-1)?.download)
+      .flatMap((one) => describeArrival(folder, one)),
+  );
+}
+
+function createRow(
+  outcome: IntakeRow["outcome"],
+  entry: string,
+  submitter: string | undefined,
+  details: readonly string[],
+) {
+  return {
+    outcome,
+    entry: toPrintable(entry),
+    submitter,
+    details: [...new Set(details)].slice(0, 40).map(toPrintable),
+  };
+}
+
+function describeArrival(folder: ClassFolder, arrival: Arrival): IntakeRow[] {
+  const { upload, owner, isDropped, identity } = arrival;
+  if (!owner || isDropped) {
+    const outcome = listStrays([arrival]).length > 0 ? "rejected" : "ignored";
+    const reason = owner ? "The student has dropped the class." : (identity.problem ?? "");
+    return upload.entries.map((entry) => createRow(outcome, entry, owner?.name, [reason]));
+  }
+  const works = listChapterColumns(folder.policy, folder.chapters)
+    .filter((column) => upload.works.some(({ chapter }) => chapter === getChapterSlug(column)))
+    .filter(
+      (column) =>
+        arrival.home.includes(column) || !arrival.home.map(getChapterSlug).includes(getChapterSlug(column)),
+    )
+    .flatMap((column) => describeWorks(folder, column, owner, arrival));
+  const rejection = explainRejection({ folder }, arrival);
+  const isTaken = (index: number) => works.some((work) => work.isTaken && work.entries.includes(index));
+  const taken = upload.entries.filter((_, index) => isTaken(index)).length > 1 ? "merged" : "taken";
+  return upload.entries.map((entry, index) => {
+    const own = works.filter(({ entries }) => entries.length === 0 || entries.includes(index));
+    const notes = upload.notes.filter((note) => note.entry === index);
+    const isEmpty = rejection !== undefined && !upload.notes.some(({ isFailure }) => isFailure);
+    const isRejected =
+      isEmpty || notes.some(({ isFailure }) => isFailure) || own.some((work) => work.isRejected);
+    const details = isEmpty ? [rejection] : [...own, ...notes].map(({ text }) => text);
+    return createRow(
+      isRejected ? "rejected" : isTaken(index) ? taken : "ignored",
+      entry,
+      owner.name,
+      details,
+    );
+  });
+}
+
+function describeWorks(folder: ClassFolder, column: string, submitter: Submitter, arrival: Arrival) {
+  const scope = { folder, column, submitter, due: getDeadline(folder.policy, submitter, column) };
+  const sighting = dateArrival(scope, arrival);
+  const alternatives = arrival.upload.works.filter(
+    ({ chapter, alternative }) => alternative && chapter === getChapterSlug(column),
+  );
+  return [...selectVersions(scope, sighting), ...alternatives.slice(0, 3)].map((work) => {
+    const { names, problem, commit, entries, alternative } = work;
+    const time = describeTime(scope, sighting, work);
+    const isWork = names.length > 0 && !alternative;
+    const contents = isWork
+      ? `${formatNames(names)}; ${time ?? "its time is unknown"}.`
+      : "the exercise files are unchanged stubs.";
+    const text =
+      problem ?? (alternative ? `the mark is held if it would be higher with ${alternative}.` : contents);
+    return {
+      entries,
+      text: `Chapter ${getColumnKey(column)}${commit ? ` at ${commit.slice(0, 7)}` : ""}: ${text}`,
+      isTaken: isWork && time !== undefined,
+      isRejected: problem !== undefined || (isWork && time === undefined && sighting.isOwn),
+    };
+  });
+}
+
+function describeTime({ folder, due }: WorkScope, sighting: Sighting, work: StoredWork): string | undefined {
+  const { platform, upload, identity, isFromRecord, punctuality, timeMs = work.timeMs } = sighting;
+  if (timeMs === undefined) return punctuality;
+  const clock = { timeZone: folder.policy.timeZone, due };
+  const ofCheckout = upload.checkout?.hasPushes ? "by push time" : "by commit date";
+  const ofPlatform =
+    platform === "git" ? ofCheckout : `from ${platform.replace(/^./, (letter) => letter.toUpperCase())}`;
+  const remarks = `${identity.isDraft ? "a draft, " : ""}${countDaysLate(formatInstant(timeMs), clock) > 0 ? "late, " : ""}`;
+  return `${remarks}${toLocalTime(timeMs, clock)} ${isFromRecord || platform === "folder" ? "from the times file" : ofPlatform}`;
+}
+
+/** Formats the intake table. The rows that need attention come last, so that they are still on the screen. */
+export function formatIntakeTable(rows: readonly IntakeRow[]): string {
+  const width = Math.min(24, Math.max(9, ...rows.map(({ submitter = "" }) => submitter.length)));
+  const formatRow = (outcome: string, submitter: string, entry: string) =>
+    `${outcome.padEnd(8)}  ${submitter.padEnd(width)}  ${entry}`.trimEnd();
+  const groups = outcomes.map((outcome) => rows.filter((row) => row.outcome === outcome));
+  const lines = groups
+    .flat()
+    .flatMap(({ outcome, submitter = "-", entry, details }) =>
+      entry === ""
+        ? [formatRow(outcome, submitter, details.join(" "))]
+        : [
+            formatRow(outcome, submitter, entry),
+            ...details.map((detail) => formatRow("", "", `- ${detail}`)),
+          ],
+    );
+  const counts = groups.map(({ length }, index) => `${length} ${outcomes[index]}`).slice(0, -1);
+  const { length: mismatches = 0 } = groups.at(-1) ?? {};
+  const summary =
+    counts.join(", ") +
+    (mismatches > 0 ? `; ${pluralize(mismatches, "disagreement")} with the platform` : "");
+  return [formatRow("Outcome", "Submitter", "Entry"), ...lines, "", `Intake: ${summary}.`].join("\n");
+}
