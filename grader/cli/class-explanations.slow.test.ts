@@ -7,7 +7,6 @@ import { addTestDownload } from "#classroom/gradebook/test-class.ts";
 import { explainSubmission } from "#classroom/grading/explain-submission.ts";
 import { initClassFolder } from "#classroom/settings/class-files.ts";
 import type { FailureExplanation } from "#classroom/store/results.ts";
-import { readClassFolder } from "#classroom/work/class-folder.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { replay } from "#engine/replay/replay.ts";
 import { checkSandboxSupport } from "#engine/runner/sandbox/launch.ts";

@@ -17,7 +17,6 @@ export const testWeeks = [
   { chapters: ["92"], dueDay: 4 },
 ] as const;
 
-const dayMs = 86_400_000;
 const startMs = Date.parse("2024-02-14T00:00:00Z");
 
 /** Returns the time that is some days, or parts of one, after the start of day 0. */

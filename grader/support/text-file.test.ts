@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createTestFolder } from "./test-folder.ts";
-import { readTextFile } from "./text-file.ts";
+import { readTextFile, readUnicodeFile } from "./text-file.ts";
 
 test.each([
   ["UTF-8 with LF", Buffer.from("a → b\nc\n")],
@@ -15,8 +15,12 @@ test.each([
   expect(readTextFile(join(folder, "file"))).toBe("a → b\nc\n");
 });
 
-test("reads Windows-1252, including the characters that Latin-1 lacks", () => {
-  const folder = createTestFolder();
-  writeFileSync(join(folder, "file"), Buffer.from("Jos\xe9 O\x92Neil, \x8a\xe1rka Mu\xf1oz", "latin1"));
-  expect(readTextFile(join(folder, "file"))).toBe("José O’Neil, Šárka Muñoz");
+test.each([
+  ["Windows-1251", "c8e2e0ed"],
+  ["Windows-1252", "4a6f73e9"],
+  ["UTF-16 without a byte order mark", "41006200"],
+])("a table in %s is refused, with its line and the cure", (_, hex) => {
+  const path = join(createTestFolder(), "roster.csv");
+  writeFileSync(path, Buffer.concat([Buffer.from("login,name\nivan,"), Buffer.from(hex, "hex")]));
+  expect(() => readUnicodeFile(path)).toThrow(/roster\.csv:2 isn't Unicode text.*"CSV UTF-8"/);
 });

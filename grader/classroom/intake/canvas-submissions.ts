@@ -18,7 +18,7 @@ interface ApiSubmission {
 }
 
 /** The place that explains how to get this file, for use in messages. */
-export const canvasRecipe = '"Canvas" in docs/class-reference.md';
+export const canvasRecipe = '"With Canvas" in docs/instructors.md';
 
 /**
  * Parses the pages of a reply, which are arrays in a row.

@@ -261,7 +261,9 @@ function readBlobs(git: Git, files: readonly { id: string; path: string }[]) {
   const batch = [...new Set(files.filter(({ path }) => isSourcePath(path)).map(({ id }) => id))].filter(
     (id) => {
       const size = sizes.get(id) as number;
-      return size <= maxSourceBytes && (total += size + 100) < 30e6;
+      if (size > maxSourceBytes) return false;
+      total += size + 100;
+      return total < 30e6;
     },
   );
   let rest = ask("--batch=", batch);

@@ -126,7 +126,11 @@ export async function readUpload(
 /** A source file is looked at several times, and an archive only once. */
 function readOnce(file: StoredFile): StoredFile["read"] {
   let bytes: ReturnType<StoredFile["read"]> | undefined;
-  return () => (file.size > maxSourceBytes ? file.read() : (bytes ??= file.read()));
+  return () => {
+    if (file.size > maxSourceBytes) return file.read();
+    bytes ??= file.read();
+    return bytes;
+  };
 }
 
 /** An archive may have lost its ending. */
