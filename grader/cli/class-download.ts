@@ -136,7 +136,8 @@ function assertRightAssignment(
   );
   if (other && describeTable(download) !== "[]")
     throw new UsageError(
-      `Nothing was stored, because this file of times came with download ${other.number}, for --chapters="${other.home.map(getColumnKey)}". ` +
+      `Nothing was stored, because this file of times came with download ${other.number}, ` +
+        `for --chapters="${other.home.map(getColumnKey)}". ` +
         "Pass this assignment's own. If that download was the mistake, take it back with `npm run class undo`. " +
         "If both are right, add --confirm-chapters.",
     );

@@ -4,7 +4,7 @@
  */
 
 import fs from "node:fs";
-import { createRequire } from "node:module";
+import { createRequire, syncBuiltinESMExports } from "node:module";
 import { format } from "node:util";
 import { vi } from "vitest";
 import type { GradingJob, JobOutcome } from "#classroom/grading/job.ts";
@@ -108,6 +108,9 @@ export async function loadTestCommands(root: string): Promise<TestCommands> {
       const lines: string[] = [];
       using _ = vi.spyOn(console, "log").mockImplementation((...items) => void lines.push(format(...items)));
       vi.setSystemTime(time);
+      // Other tests share the cache of bundles, and would evict whatever this clock marked as last used.
+      const touch = vi.spyOn(fs, "utimesSync").mockReturnValue();
+      syncBuiltinESMExports();
       try {
         return { status: await commands[name].command(args), output: lines.join("\n") };
       } catch (error) {
@@ -115,6 +118,8 @@ export async function loadTestCommands(root: string): Promise<TestCommands> {
         return { status: 2, output: [...lines, `Refused: ${error.message}`].join("\n") };
       } finally {
         vi.useRealTimers();
+        touch.mockRestore();
+        syncBuiltinESMExports();
       }
     },
     close() {

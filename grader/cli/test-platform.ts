@@ -31,7 +31,7 @@ export interface TestStudent {
 }
 
 /** A source file, which says what it earns. */
-export interface TestSource {
+export interface TestWorkFile {
   readonly chapter: string;
   readonly name: "add" | "counter";
   readonly points: number;
@@ -43,7 +43,7 @@ export interface TestUpload {
   /** The week whose assignment it was put into. */
   readonly week: number;
   readonly day: number;
-  readonly work: readonly TestSource[];
+  readonly work: readonly TestWorkFile[];
   /** The files as they were uploaded. */
   readonly files: { readonly [name: string]: Buffer };
   /** The name under which the platform shows the student. */
@@ -66,7 +66,7 @@ export interface TestTerm {
 }
 
 /** Returns the text of a source file. `salt` makes one student's code differ from another's. */
-export function writeSource({ chapter, name, points }: TestSource, salt = ""): string {
+export function writeSource({ chapter, name, points }: TestWorkFile, salt = ""): string {
   const declaration = name === "add" ? "function add() {}\nexport function words() {}" : "class Counter {}";
   return `import "#protocol/${chapter}-counter";\n// ${salt} earns ${points} in ${chapter}/${name}\nexport ${declaration}\n`;
 }

@@ -5,10 +5,10 @@ import {
   drawArchive,
   listDownloaded,
   type TestDownload,
-  type TestSource,
   type TestStudent,
   type TestTerm,
   type TestUpload,
+  type TestWorkFile,
   testWeeks,
   writeSource,
 } from "./test-platform.ts";
@@ -42,7 +42,7 @@ export function listTestStudents(count: number): TestStudent[] {
 }
 
 /** Returns some work on a week's chapters. */
-export function drawWork(random: Stream, week: number): TestSource[] {
+export function drawWork(random: Stream, week: number): TestWorkFile[] {
   const chapters = testWeeks[week]?.chapters.filter((_, i) => i === 0 || random.int(4) > 0) ?? [];
   return chapters.flatMap((chapter) => [
     { chapter, name: "add" as const, points: drawItem(random, [3, 7, 10]) },
@@ -51,8 +51,8 @@ export function drawWork(random: Stream, week: number): TestSource[] {
 }
 
 /** Returns the files of some work, where `npm run pack` puts them. */
-export function placeWork(work: readonly TestSource[], salt: string): Files {
-  const toEntry = (source: TestSource) =>
+export function placeWork(work: readonly TestWorkFile[], salt: string): Files {
+  const toEntry = (source: TestWorkFile) =>
     [
       `exercises/${source.chapter}-counter/${source.name}.ts`,
       Buffer.from(writeSource(source, salt)),
@@ -113,7 +113,7 @@ function drawDamage(random: Stream, files: Files): Files {
 /** Returns the uploads that stand for an ordinary one, after any of the transformations. */
 function drawTransformed(random: Stream, upload: TestUpload, salt: string): TestUpload[] {
   const happens = () => random.int(5) === 0;
-  const shape = (work: readonly TestSource[]) => {
+  const shape = (work: readonly TestWorkFile[]) => {
     let files = placeWork(work, salt);
     while (random.int(2) === 0) files = drawChange(random, files);
     const isLoose = Object.keys(files).every((path) => !path.includes("/"));

@@ -149,6 +149,43 @@ describeConfined("a held mark", () => {
     },
   );
 
+  const gitAt = (day: number, ...args: string[]) =>
+    readOutputSync(
+      "git",
+      ["-c", "user.name=a", "-c", "user.email=a@example.org", "-c", "commit.gpgSign=false", ...args],
+      {
+        cwd: join(course.path, "first/ada"),
+        env: { ...process.env, GIT_COMMITTER_DATE: `2024-02-${day}T12:00:00Z` },
+      },
+    ).trim();
+  const commitAt = (day: number, number: string, files: { readonly [name: string]: string }) => {
+    course.upload("first", "ada", number, files);
+    gitAt(day, "init", "--initial-branch=main");
+    gitAt(day, "add", ".");
+    gitAt(day, "commit", "--message=Work");
+    return gitAt(day, "rev-parse", "HEAD");
+  };
+
+  test("waits for punctual work on a branch that has moved on, and keeps it once it is accepted and merged", async () => {
+    commitAt(12, "90", half);
+    gitAt(12, "checkout", "-b", "dev");
+    commitAt(13, "90", full);
+    commitAt(21, "91", full);
+    gitAt(21, "checkout", "main");
+    expect(await collect("first", "")).toBe("2: held 0 0");
+    course.setPolicy({ ...policy, accept: [/add "(.+?)" to "accept"/.exec(output)![1]!] });
+    gitAt(21, "merge", "--no-ff", "--no-edit", "dev");
+    expect(await grade("first --chapters=91")).toBe("0: 10 0 0");
+  });
+
+  test("isn't needed to keep the penalty for a late push when a later week is graded by commit dates", async () => {
+    course.write("times.csv", `login,commit,time\nada,${commitAt(13, "90", full)},2024-02-16 12:00`);
+    expect(await collect("first", "--times=times.csv")).toBe("0: 8 0 0");
+    commitAt(21, "91", full);
+    gitAt(21, "fetch", ".");
+    expect(await grade("first --chapters=91")).toBe("0: 8 0 0");
+  });
+
   test("waits for a checkout that lacks its newest push, until it has been fetched", async () => {
     const git = (...args: string[]) =>
       readOutputSync("git", ["-c", "user.name=a", "-c", "user.email=a@example.org", ...args], {

@@ -179,7 +179,7 @@ test("each chapter has its own time, so submitting 05 doesn't make 01 late", asy
   submit(9, -1);
   await update();
   submit(10, 13, { chapter: second });
-  submit(3, 13);
+  submit(3, 12.9);
   expect(await update()).toMatchObject({ points: [18, 20], changes: [] });
 });
 
@@ -260,7 +260,7 @@ test("changing teams keeps earlier marks, and an edit that would move them is re
   await update();
   setRoster("login,name,team,team 05\nada,A,red,blue\nbob,B,blue,");
   assertTeamsUnchanged(folder);
-  submit(7, 0, { submitter: "blue", chapter: second });
+  submit(7, 1, { submitter: "blue", chapter: second });
   expect(await update()).toMatchObject({ points: [18, 14, 4, 14], changes: [] });
   setRoster("login,name,team\nada,A,blue\nbob,B,blue");
   expect(() => assertTeamsUnchanged(folder)).toThrow("ada: chapter 01 was submitted by red, not by blue");
@@ -397,7 +397,7 @@ test("late days that help equally go to the earlier deadline, and an extension r
     ...withBudget,
     chapters: { "01": { due, points: 20 }, "05": { due: afterDue(-1), points: 20 } },
   });
-  submit(10, 2, { chapter: second, code: "earlier" });
+  submit(10, 1.9, { chapter: second, code: "earlier" });
   expect((await update()).points).toEqual([16, 20]);
 });
 

@@ -28,13 +28,15 @@ export async function migrateFolder(folder: ClassFolder): Promise<ClassFolder> {
   const missed = exported.flatMap(({ column, revisions, basis: { submitter, due } }) =>
     due && revisions.at(-1)?.status === "missing" ? [[`${column}/${normalizeName(submitter)}`, due]] : [],
   );
-  // A number doesn't stand if the work behind it is lost, or has no result.
+  // A number doesn't stand if the work behind it is lost or has no result, or if its deadline has moved since.
   const presumable = new Set(
     exported.flatMap(({ column, login, basis }) => {
       const { work, doubts = [] } =
         collectClassWork(folder).get(column)?.get(normalizeName(basis.submitter)) ?? {};
       const isKept = basis.counted === undefined || work?.submissions.some(({ id }) => id === basis.counted);
-      return isKept ? doubts.flatMap(({ name }) => (name ? toSettledKey(column, { login }, name) : [])) : [];
+      return isKept && work?.due === basis.due
+        ? doubts.flatMap(({ name }) => (name ? toSettledKey(column, { login }, name) : []))
+        : [];
     }),
   );
   const settled = new Set<string>();

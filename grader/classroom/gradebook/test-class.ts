@@ -43,7 +43,7 @@ export const policy = {
 };
 
 /** What someone hands in on the tests' platform. */
-export interface TestUpload {
+export interface TestSubmission {
   readonly owner: string;
   /** The name of its entry in a download, which is the owner's by default. */
   readonly entry?: string | undefined;
@@ -58,7 +58,11 @@ export interface TestUpload {
 }
 
 /** Stores an upload's files and results, and returns its record. */
-function storeUpload(store: GradebookStore, columns: readonly string[], upload: TestUpload): StoredUpload {
+function storeUpload(
+  store: GradebookStore,
+  columns: readonly string[],
+  upload: TestSubmission,
+): StoredUpload {
   const { owner, entry = owner, time, files, parts, failure, isCommit } = upload;
   const timeMs = time?.getTime() ?? 0;
   const blobs: string[] = [];
@@ -95,7 +99,7 @@ export function addTestDownload(
   path: string,
   columns: readonly string[],
   time: Date,
-  upload?: TestUpload,
+  upload?: TestSubmission,
   fields: Partial<DownloadContents> = {},
 ): void {
   const store = new GradebookStore(path);

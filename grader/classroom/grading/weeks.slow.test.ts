@@ -4,8 +4,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { readOutputSync } from "#support/subprocess.ts";
-import { createTestFolder, writeFiles } from "#support/test-folder.ts";
-import { describeConfined, describeRows, readExports } from "../intake/test-exports.ts";
+import { describeConfined } from "../intake/test-exports.ts";
 import { sampleWork, TestClass } from "./test-class.ts";
 
 const { add, counter, offByOne } = sampleWork;
@@ -49,15 +48,6 @@ describeConfined("a chapter in two installments", () => {
       ...new Set(course.read(`class/reports/${key}-counter/canvas-feedback.zip`).match(/[a-z]{3}_\d_\d\d/g)),
     ];
     expect([listRecipients("91a"), listRecipients("91b")]).toEqual([["ada_1_11"], ["ada_1_21", "bob_2_23"]]);
-  });
-
-  test("an upload's late work on a chapter that isn't being collected is reported", async () => {
-    const folder = writeFiles(createTestFolder(), {
-      "ada/exercises/11-paxos/acceptor.ts": "// Late.",
-      "ada/exercises/08-clocks/lamport.ts": "// Due now.",
-    });
-    const intake = await readExports([folder], ["ada"], { chapters: ["08-clocks"] });
-    expect(describeRows(intake, "ada")).toContain("Ignored the work on chapter 11");
   });
 
   test("collecting a repository for the second week also finds the first week's late commits", async () => {

@@ -60,6 +60,6 @@ describeConfined("a download for another deadline", () => {
     onTestFinished(() => course.close());
     for (const chapter of ["90", "92"]) course.upload("week2", "ada", chapter, add);
     const { output } = await course.run("class grade week2 --chapters=92 --class=class");
-    expect(output).toContain("Nothing was taken");
+    expect(output).toMatch(/1 mark is held.*The time of ada/s);
   });
 });

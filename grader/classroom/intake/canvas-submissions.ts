@@ -13,6 +13,7 @@ interface ApiSubmission {
   readonly group?: { readonly id: number | null };
   readonly points_deducted?: number | null;
   readonly late?: boolean;
+  readonly missing?: boolean;
   readonly late_policy_status?: string | null;
   readonly seconds_late?: number | null;
 }
@@ -51,7 +52,10 @@ function readSubmission(submission: ApiSubmission, group: string | undefined): C
   return {
     isLate: typeof submission.late === "boolean" ? submission.late : undefined,
     teachersLateMs: isWaived ? 0 : status === "late" && lateMs >= 0 ? lateMs : undefined,
-    overdueMs: timeMs === undefined && status === "" && lateMs > 0 ? lateMs : undefined,
+    overdueMs:
+      timeMs === undefined && status === "" && (lateMs > 0 || (lateMs === 0 && submission.missing === false))
+        ? lateMs
+        : undefined,
     userId: String(user_id),
     fileIds: attachments?.map(({ id }) => String(id)),
     timeMs,

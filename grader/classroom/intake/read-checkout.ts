@@ -94,7 +94,7 @@ export async function readCheckout(
   const newest = await selectFiles([tree], catalog, chapters);
   for (const work of await findAlternatives(tree, newest.works, catalog)) {
     const own = newest.works.find(({ chapter }) => chapter === work.chapter)?.edited ?? [];
-    const timeMs = Math.max(...[...own, ...work.edited].map((file) => (file as CommittedFile).changedMs));
+    const timeMs = findChangedMs([...own, ...work.edited]);
     works.push({ ...work, commit: tip.commit, timeMs });
   }
   works.push(...(await listUngradedWork(git, folder, tip.commit, catalog, newest.works)));
@@ -111,6 +111,9 @@ export async function readCheckout(
     );
   return { works, notes, hash: tip.commit, newestMs: tip.timeMs };
 }
+
+const findChangedMs = (files: readonly UploadedFile[]) =>
+  Math.max(0, ...files.map((file) => (file as CommittedFile).changedMs));
 
 const shallowProblem = "The clone's history starts after the deadline. Run `git fetch --unshallow` in it.";
 
@@ -168,13 +171,13 @@ function openRepository(folder: string): Git {
 const splitLines = (output: Buffer) => output.toString().split("\n").slice(0, -1);
 
 /**
- * Returns the versions of the current branch, oldest first. It follows first parents only, so whatever a merge brings
+ * Returns the versions of a branch, oldest first. It follows first parents only, so whatever a merge brings
  * in counts from the time of the merge. No commit counts as older than one of its ancestors.
  */
-function listCommitDates(git: Git): BranchVersion[] {
+function listCommitDates(git: Git, tip = "HEAD"): BranchVersion[] {
   const commits = new Map<string, BranchVersion & { readonly parent: string | undefined }>();
   for (const line of splitLines(
-    git(["rev-list", "--timestamp", "--parents", "--topo-order", "--reverse", "HEAD", "--"]),
+    git(["rev-list", "--timestamp", "--parents", "--topo-order", "--reverse", tip, "--"]),
   )) {
     const [seconds, commit = "", ...parents] = line.split(" ");
     const timeMs = parents.reduce(
@@ -280,6 +283,7 @@ function readBlobs(git: Git, files: readonly { id: string; path: string }[]) {
 
 /** Reading a branch takes several calls of git, and the reader's time is limited. */
 const maxBranches = 10;
+const maxBranchVersions = 200;
 
 /** Returns as alternatives the work on the most recent other branches, local or remote, and that which isn't committed. */
 async function listUngradedWork(
@@ -294,17 +298,17 @@ async function listUngradedWork(
     for (const work of (await selectFiles([files], catalog, Object.keys(catalog.stubs))).works) {
       const current = graded.find(({ chapter }) => chapter === work.chapter)?.files;
       if (Object.entries(work.files).some(([name, text]) => current?.[name] !== text))
-        found.push({ ...work, ...details });
+        found.push({ ...work, ...details, ...(details.commit && { timeMs: findChangedMs(work.edited) }) });
     }
   };
   const options = [`--no-merged=${tip}`, `--count=${maxBranches}`, "--sort=-committerdate"];
-  const format = "--format=%(objectname) %(committerdate:unix) %(refname:lstrip=2)";
+  const format = "--format=%(objectname) %(refname:lstrip=2)";
   try {
     for (const line of splitLines(git(["for-each-ref", ...options, format, "refs/heads", "refs/remotes"]))) {
-      const [commit = "", seconds, branch] = line.split(" ");
-      const version = { commit, timeMs: 1000 * Number(seconds) };
-      for (const { files } of listTrees(git, [version]))
-        await add(files, { ...version, alternative: `the branch ${branch}` });
+      const [commit = "", branch] = line.split(" ");
+      const { files = [] } =
+        [...listTrees(git, listCommitDates(git, commit).slice(-maxBranchVersions))].at(-1) ?? {};
+      await add(files, { commit, alternative: `the branch ${branch}` });
     }
     const files = omitCourseFiles(listFolder(folder)).map((file) => ({
       ...file,

@@ -47,7 +47,6 @@ export async function readUpload(
   const fingerprints: string[] = [];
   const notes: EntryNote[] = [];
   const trees: UploadedFile[][] = [];
-  // An archive next to a chapter's folder may be an older version of it, and so is used only for the other chapters.
   const spares: UploadedFile[][] = [];
   let archives = 0;
   const visit = async (
@@ -89,28 +88,16 @@ export async function readUpload(
     try {
       await action();
     } catch (error) {
-      const { message } = error as Error;
-      const unexpected = isAccessDenied(error)
-        ? permissionAdvice
-        : `It is damaged (${message}). ${packAdvice}`;
-      const reason = error instanceof SubmissionError ? message : unexpected;
-      notes.push({ entry, text: `${label} can't be read. ${reason}`, isFailure: true });
+      notes.push({
+        entry,
+        text: `${label} can't be read. ${explainFailure(error as Error)}`,
+        isFailure: true,
+      });
     }
   };
   for (const [entry, { name, isFolder, list }] of entries.entries())
     await attempt(entry, name, async () => visit(entry, isFolder ? `${name}/` : "", await list(), 0));
-  const first = await selectFiles(trees, catalog, chapters);
-  const found = first.works
-    .filter(({ edited, problem }) => edited.length > 0 || problem)
-    .map(({ chapter }) => chapter);
-  const second = await selectFiles(
-    spares,
-    catalog,
-    chapters.filter((slug) => !found.includes(slug)),
-  );
-  const selected = [
-    ...new Map([...first.works, ...second.works].map((work) => [work.chapter, work])).values(),
-  ];
+  const { works: selected, notes: remarks } = await selectWithSpares(trees, spares, catalog);
   const files = [...trees, ...spares].flat();
   const used = new Set(selected.flatMap(({ sources }) => sources));
   const works: (SelectedWork | AlternativeWork)[] = [...selected];
@@ -120,7 +107,29 @@ export async function readUpload(
   for (const entry of entries.keys())
     if (!notes.some((note) => note.entry === entry && note.isFailure))
       notes.push(...noteUnusedFiles(entry, files, used));
-  return { works, notes: [...notes, ...first.notes, ...second.notes], hash: hashUpload(fingerprints, files) };
+  return { works, notes: [...notes, ...remarks], hash: hashUpload(fingerprints, files) };
+}
+
+function explainFailure(error: Error): string {
+  if (error instanceof SubmissionError) return error.message;
+  return isAccessDenied(error) ? permissionAdvice : `It is damaged (${error.message}). ${packAdvice}`;
+}
+
+/** An archive next to a chapter's folder may be an older version of it, so such `spares` are used only for the other chapters. */
+async function selectWithSpares(
+  trees: readonly UploadedFile[][],
+  spares: readonly UploadedFile[][],
+  catalog: ChapterCatalog,
+) {
+  const chapters = Object.keys(catalog.stubs);
+  const first = await selectFiles(trees, catalog, chapters);
+  const found = first.works.flatMap(({ chapter, edited, problem }) =>
+    edited.length > 0 || problem ? chapter : [],
+  );
+  const rest = chapters.filter((slug) => !found.includes(slug));
+  const second = await selectFiles(spares, catalog, rest);
+  const byChapter = new Map([...first.works, ...second.works].map((work) => [work.chapter, work]));
+  return { works: [...byChapter.values()], notes: [...first.notes, ...second.notes] };
 }
 
 /** A source file is looked at several times, and an archive only once. */

@@ -239,7 +239,7 @@ describeConfined("a class in many shapes", () => {
     expect(describeRows(intake, "left")).toBe("ignored left: The student has dropped the class.");
     expect(describeRows(intake, undefined)).toContain("rejected stranger.zip: stranger isn't a login");
     expect(describeRows(intake, "canvas-two-zips")).toMatch(/^merged .*\nmerged /);
-    expect(describeRows(intake, "wei")).toMatch(/^taken wei: .*\n\w+ wei.zip: .* unchanged stubs/);
+    expect(describeRows(intake, "wei")).toMatch(/^taken wei: .*\nignored wei.zip/);
     expect(describeRows(intake, "canvas-helper")).toContain("ignored x_21_3_report.pdf");
     expect(describeRows(intake, "with-backup")).toContain("Ignored with-backup.zip/exercises copy/");
   });

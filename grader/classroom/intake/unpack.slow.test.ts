@@ -13,7 +13,9 @@ const stored = Buffer.from(zipSync(unzipSync(deflated), { level: 0 }));
 
 async function readInClass(archive: Buffer) {
   const files = await listArchive(archive);
-  return Object.fromEntries(await Promise.all(files.map(async (file) => [file.path, String(await file.read())])));
+  return Object.fromEntries(
+    await Promise.all(files.map(async (file) => [file.path, String(await file.read())])),
+  );
 }
 
 /** Returns each distinct thing that a reader makes of an archive with one bit flipped, unless it refuses it. */
@@ -40,6 +42,7 @@ test.each([
   ["a deflated zip", deflated],
   ["a stored zip", stored],
 ])("a learner never unpacks changed text from %s with one bit flipped", async (_, archive) => {
-  const read = (bytes: Buffer) => [...unpackWork("a.zip", bytes, [chapter]).files.values()].map((text) => String(Buffer.from(text)));
+  const read = (bytes: Buffer) =>
+    [...unpackWork("a.zip", bytes, [chapter]).files.values()].map((text) => String(Buffer.from(text)));
   expect(new Set((await readFlipped(archive, read)).flat())).toEqual(new Set(texts));
 });

@@ -183,7 +183,7 @@ export interface CanvasSubmission {
   readonly isLate?: boolean | undefined;
   /** How late a teacher has said that it is. A waiver makes this 0. */
   readonly teachersLateMs?: number | undefined;
-  /** For someone who hasn't submitted, how long after their due date the reply was made. */
+  /** For someone who hasn't submitted, how long after their due date the reply was made, or 0 if it was before. */
   readonly overdueMs?: number | undefined;
 }
 

@@ -92,7 +92,8 @@ export function assertRightDeadline(
   throw new UsageError(
     [
       `Nothing was stored, because this download seems to be for another deadline than --chapters="${list(columns)}". ` +
-        `The work in ${rival.count} of ${uploads.length} uploads fits assignment ${rivalColumns.map(getColumnKey).join("+")}, which is due at ${due}.`,
+        `The work in ${rival.count} of ${uploads.length} uploads fits assignment ` +
+        `${rivalColumns.map(getColumnKey).join("+")}, which is due at ${due}.`,
       `If it is for that one, pass --chapters="${list(rivalColumns)}". Otherwise, check the path of the download.`,
       "If both are right, add --confirm-chapters.",
     ].join("\n"),

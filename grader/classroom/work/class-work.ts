@@ -70,13 +70,7 @@ function collectColumn(
 ): Map<string, CollectedWork> {
   const { policy, roster } = folder;
   const { accept = [], setAside = [] } = policy;
-  // An upload from a week with other teams may belong to several of this column's.
-  const byOwner = new Map<string, Arrival[]>();
-  for (const arrival of arrivals.filter(({ isDropped }) => !isDropped))
-    for (const name of new Set(
-      arrival.owner?.members.map(({ login }) => findSubmitter(roster, login, column)?.name),
-    ))
-      if (name !== undefined) byOwner.getOrInsert(name, []).push(arrival);
+  const byOwner = groupByOwner(folder, arrivals, column);
   const findCheckedMs = createMissingCheck(folder, arrivals, column);
   const all = new Map<string, CollectedWork>();
   for (const submitter of listSubmitters(roster, column)) {
@@ -121,22 +115,33 @@ function collectColumn(
       .filter((doubt) => doubt.isAcceptable && isAccepted(doubt))
       .reduce<ColumnWork>((one, { apply }) => apply(one), waive(plain));
     const notes = dated.filter(({ isOwn }) => isOwn).flatMap(({ upload }) => upload.notes);
+    const ignored = notes.filter(({ isIgnored, chapter }) => isIgnored && chapter === getChapterSlug(column));
     all.set(normalizeName(submitter.name), {
       work: { ...work, submissions: dropRepeats(scope, work.submissions) },
       doubts: open,
       uploads: dated.filter(({ home }) => home.includes(column)).map(({ upload }) => upload.entries),
       rejections: [...new Set(doubts.flatMap((doubt) => (isAccepted(doubt) ? [] : (doubt.rejection ?? []))))],
-      ignored: [
-        ...new Set(
-          notes.flatMap(({ text, isIgnored, chapter }) =>
-            isIgnored && chapter === getChapterSlug(column) ? text : [],
-          ),
-        ),
-      ],
+      ignored: [...new Set(ignored.map(({ text }) => text))],
       hasIgnoredDraft: dated.some((one) => one.isOwn && isIgnored(one)),
     });
   }
   return all;
+}
+
+/** An upload from a week with other teams may belong to several of this column's. */
+function groupByOwner(
+  { roster }: ClassFolder,
+  arrivals: readonly Arrival[],
+  column: string,
+): Map<string, Arrival[]> {
+  const byOwner = new Map<string, Arrival[]>();
+  for (const arrival of arrivals.filter(({ isDropped }) => !isDropped)) {
+    const names = arrival.owner?.members.flatMap(
+      ({ login }) => findSubmitter(roster, login, column)?.name ?? [],
+    );
+    for (const name of new Set(names)) byOwner.getOrInsert(name, []).push(arrival);
+  }
+  return byOwner;
 }
 
 /** Keeps one submission for each version of the code and each time. An earlier release's keeps the result that it has. */

@@ -17,6 +17,10 @@ export interface FiledDownload extends StoredDownload {
 export const overlaps = (a: readonly string[], b: readonly string[]): boolean =>
   a.some((column) => b.includes(column));
 
+/** Returns whether two downloads are the same files, which were passed with other options. */
+export const hasSameFiles = (a: StoredDownload, b: StoredDownload): boolean =>
+  a.modifiedMs === b.modifiedMs && a.source === b.source;
+
 /** Returns what a download has that only another one of the same assignment would have too. */
 function listTraits({ table, uploads }: StoredDownload): Set<string> {
   return new Set([
@@ -37,9 +41,11 @@ export function fileDownloads({ downloads: all }: DownloadLog): FiledDownload[] 
   const traits = new Map(downloads.map((download) => [download, listTraits(download)]));
   const filed = downloads.map((download) => {
     const { assignments, columnCount, isMigrated } = download;
+    const ownTraits = traits.get(download) as Set<string>;
+    // A folder that is used again each week may have a few leftovers.
     const known = downloads
       .filter((other) => other.assignments.length === 1 && !isMigrated)
-      .filter((other) => !traits.get(download)?.isDisjointFrom(traits.get(other) ?? new Set()));
+      .filter((other) => 2 * ownTraits.intersection(traits.get(other) as Set<string>).size > ownTraits.size);
     const [own = []] = [
       ...assignments.filter((columns) => known.some((other) => overlaps(columns, other.assignments.flat()))),
       ...assignments,
@@ -65,18 +71,19 @@ export function listCollectedColumns(downloads: readonly StoredDownload[]): Set<
 
 /**
  * Returns the time at which a download was taken. That is when its files were last modified, unless its table shows otherwise, or the
- * instructor says so. Passing the same files again later doesn't make them newer.
+ * instructor says so, in which case their last word counts. Passing the same files again later doesn't make them newer.
  */
 export function findTakenMs(
   download: FiledDownload,
   all: readonly FiledDownload[],
   policy: GradingPolicy,
 ): number {
-  if (download.takenMs !== undefined) return download.takenMs;
   const { table, modifiedMs, home } = download;
-  const same = all.filter((other) => other.modifiedMs === modifiedMs && other.source === download.source);
-  const stated = same.flatMap(({ takenMs }) => takenMs ?? []);
-  if (stated.length > 0) return Math.min(...stated);
+  const same = all.filter((other) => hasSameFiles(other, download));
+  const stated = same
+    .filter(({ takenMs }) => takenMs !== undefined)
+    .sort((a, b) => Date.parse(b.passedAt) - Date.parse(a.passedAt));
+  if (stated[0]?.takenMs !== undefined) return stated[0].takenMs;
   const classDue = policy.chapters[getColumnKey(home[0] ?? "")]?.due;
   const spans = [
     ...table.moodle.flatMap(({ overdue, extension: due = classDue }) =>
@@ -85,13 +92,15 @@ export function findTakenMs(
         : [],
     ),
     ...table.canvas.flatMap(({ overdueMs, due }) =>
-      overdueMs && due ? { minMs: Date.parse(due) + overdueMs, maxMs: Date.parse(due) + overdueMs } : [],
+      overdueMs !== undefined && due
+        ? { minMs: overdueMs && Date.parse(due) + overdueMs, maxMs: Date.parse(due) + overdueMs }
+        : [],
     ),
   ];
   const submitted = [...table.moodle, ...table.canvas, ...table.records].map(({ timeMs }) => timeMs ?? 0);
   const newestMs = Math.max(0, ...submitted, ...table.gradescope.map(({ time }) => parseTime(time) ?? 0));
   // A worksheet doesn't say who has a later due date of their own, so the row that is the most overdue is the one to go by.
-  const [{ minMs = 0, maxMs = Infinity } = {}] = spans.sort((a, b) => b.minMs - a.minMs);
+  const [{ minMs = 0, maxMs = Infinity } = {}] = spans.sort((a, b) => b.minMs - a.minMs || a.maxMs - b.maxMs);
   const receivedMs = Math.min(...same.map(({ receivedAt }) => Date.parse(receivedAt)));
   return Math.min(receivedMs, Math.max(newestMs, minMs, Math.min(modifiedMs, maxMs)));
 }

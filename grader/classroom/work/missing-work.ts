@@ -37,7 +37,7 @@ export function createMissingCheck(
         platforms: new Set(own.map(({ platform }) => platform)),
       };
     });
-  // Without such a table, a download that lacks someone who had handed in is only a part of the class's work.
+  // Without such a table, a download that lacks someone who had handed in is only a part of the work, unless it has --taken.
   const isWhole = ({ download, takenMs, owners, platforms }: (typeof downloads)[number]) =>
     download.form !== "single" &&
     downloads
@@ -45,7 +45,7 @@ export function createMissingCheck(
         (other) =>
           other.takenMs < takenMs && (platforms.has("folder") || !other.platforms.isDisjointFrom(platforms)),
       )
-      .every((other) => other.owners.isSubsetOf(owners));
+      .every((other) => download.takenMs !== undefined || other.owners.isSubsetOf(owners));
   const whole = new Set(downloads.filter(isWhole));
   return ({ submitter, column }, own) => {
     const keys = submitter.members
@@ -59,9 +59,8 @@ export function createMissingCheck(
     return Math.max(
       missed === undefined ? 0 : getDeadlineEndMs(missed) + 1,
       // A checkout has every week's work, up to the time at which it was fetched.
-      ...checkouts.map(
-        ({ upload, download, takenMs }) =>
-          download.takenMs ?? Math.min(takenMs, upload.checkout?.fetchedMs ?? 0),
+      ...checkouts.map(({ upload, download, takenMs }) =>
+        download.takenMs === undefined ? Math.min(takenMs, upload.checkout?.fetchedMs ?? 0) : takenMs,
       ),
       ...downloads
         .filter((one) => hasAll(one) && !checkouts.some(({ download }) => download === one.download))

@@ -56,15 +56,28 @@ function mayBeGroups({ identity: { canvasName }, owner }: Arrival): boolean {
   return !owner.members.some(({ login, name }) => isOwnName(listWords(name)) || isOwnName(listWords(login)));
 }
 
-/** Returns all the submissions that some arrivals might hold, if they were a submitter's. */
-function adopt(scope: WorkScope, arrivals: readonly Arrival[]): readonly Submission[] {
+/** Returns all the submissions that some arrivals might hold if they were a submitter's, alone or together with their `own`. */
+function adopt(
+  scope: WorkScope,
+  arrivals: readonly Arrival[],
+  own: readonly Arrival[] = [],
+): readonly Submission[] {
   const { submissions, doubts } = readSightings(
     scope,
-    arrivals.map((one) => dateArrival(scope, one)),
+    [...own, ...arrivals].map((one) => dateArrival(scope, one)),
   );
   const work = { ...scope, extension: undefined, checkedMs: 0, submissions };
-  return doubts.reduce((result: ColumnWork, { apply }) => apply(result), work).submissions;
+  const isAdopted = ({ origin, version }: Submission) =>
+    arrivals.some(
+      ({ upload }) =>
+        upload.entries === origin.entries ||
+        version?.combined?.some(({ sources }) => sources === upload.sources),
+    );
+  return doubts.reduce((result: ColumnWork, { apply }) => apply(result), work).submissions.filter(isAdopted);
 }
+
+/** Canvas and Moodle have one entry for each person, but someone can have two folders, repositories or accounts. */
+const mayBeSecond = ({ platform }: Arrival) => platform !== "canvas" && platform !== "moodle";
 
 /** Returns the entries without an owner that have any work, or may have. */
 export function listStrays(arrivals: readonly Arrival[]): Arrival[] {
@@ -129,7 +142,7 @@ export function createOwnerDoubter(
       // Gradescope's entries have only numbers, and its metadata has the names.
       const users = download.table.gradescope.find(({ entry }) => entry === upload.entries[0])?.users ?? [];
       const words = new Set([upload.entries[0] ?? "", ...users.map(({ name }) => name)].flatMap(listWords));
-      return { copies, words, authors: copies[0]?.platform === "folder" ? listAuthors(upload) : [] };
+      return { copies, words, authors: copies.some(mayBeSecond) ? listAuthors(upload) : [] };
     },
   );
   // A team from the roster is the instructor's own word on who belongs to it.
@@ -149,9 +162,8 @@ export function createOwnerDoubter(
     const likely: Arrival[][] = [];
     const possible: Arrival[][] = [];
     for (const { copies, words, authors } of strays) {
-      // A platform has one entry for each person, but an instructor's own folder may have two.
       const hasOther = copies.some(({ download }) => downloads.has(download));
-      const isNamed = (copies[0]?.platform === "folder" || !hasOther) && isNamedIn(words, submitter);
+      const isNamed = (copies.some(mayBeSecond) || !hasOther) && isNamedIn(words, submitter);
       if (isNamed || [...authors, ...copies.flatMap(({ identity }) => identity.matches)].some(isSubmitter))
         likely.push(copies);
       else if (!hasOther && copies.every(({ identity }) => identity.mayBelongTo?.(submitter) ?? true))
@@ -168,7 +180,13 @@ export function createOwnerDoubter(
         }));
         return {
           ...describeStray(copies[0] as Arrival),
-          apply: addSubmissions(adopt(scope, index < maxStrays ? copies : unread)),
+          apply: addSubmissions(
+            adopt(
+              scope,
+              index < maxStrays ? copies : unread,
+              own.filter(({ upload }) => !upload.checkout),
+            ),
+          ),
         };
       });
     const isListed = submitter.members.every((student) =>

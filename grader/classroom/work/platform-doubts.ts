@@ -99,7 +99,9 @@ function doubtAbsence(
     {
       name: nameDoubt(login, "submitted", timeMs ?? column),
       cause: `${source} says that ${login} handed something in${submittedAt ? ` at ${submittedAt}` : ""}, but no download has it for them.`,
-      step: "Download the submissions again, and grade them. If it counts for a partner, make the two a team in roster.csv.",
+      step:
+        "Download the submissions again, and grade them. If it counts for a partner, make the two a team in roster.csv. " +
+        "If that table is another assignment's, take its download back with `npm run class undo`.",
       apply: addSubmissions([
         { ...unseen, mayBeLate: !submittedAt, isForOtherColumn: false, attemptsOf: "" },
       ]),
@@ -142,7 +144,9 @@ function* doubtMoodle(
   const accepting = offerAccepting(nameDoubt("due", due), "Moodle is right");
   yield {
     ...accepting,
-    cause: `Moodle says that the work is ${ours > maxDays ? "less" : "more"} late than class.json makes it, as with a user override or another time zone.`,
+    cause:
+      `Moodle says that the work is ${ours > maxDays ? "less" : "more"} late than class.json makes it, ` +
+      "as with a user override or another time zone.",
     step: `${accepting.step} If the time zone was wrong, take the download back with \`npm run class undo\`, and pass --time-zone.`,
     apply: restate(timeMs, ours > maxDays ? maxDays : minDays),
   };

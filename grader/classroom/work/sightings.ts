@@ -1,6 +1,6 @@
 /* Dates a submitter's arrivals for one column. Times inside a student's archive are never used, because the student wrote them. */
 
-import { getChapterSlug } from "../settings/columns.ts";
+import { getChapterSlug, getColumnKey } from "../settings/columns.ts";
 import { addLateWindow, getDeadline } from "../settings/policy.ts";
 import { normalizeName, type Submitter } from "../settings/roster.ts";
 import type { StoredWork, TimeRecord } from "../store/download.ts";
@@ -69,6 +69,9 @@ export function dateArrival(
     ms > download.modifiedMs + minuteMs && ms < Date.parse(download.receivedAt);
   if (platform === "moodle" && !record && download.form === "zip" && timeMs && isTooNew(timeMs))
     timeMs = undefined;
+  // A file of times from an earlier week would make work punctual that Canvas has marked as late.
+  const classDueMs = Date.parse(policy.chapters[getColumnKey(home[0] ?? "")]?.due ?? "");
+  if (identity.isLate && record && record.timeMs < classDueMs) timeMs = identity.timeMs;
 
   const clock = { timeZone: policy.timeZone, due };
   const hasMet = (columns: readonly string[]) =>

@@ -1,5 +1,6 @@
 /* Reconciles the times that several downloads give to a submitter's uploads. */
 
+import { getColumnKey } from "../settings/columns.ts";
 import { describeDownload } from "./arrivals.ts";
 import {
   addSubmissions,
@@ -9,7 +10,7 @@ import {
   nameDoubt,
   offerAccepting,
 } from "./column-work.ts";
-import { overlaps } from "./filed-downloads.ts";
+import { hasSameFiles, overlaps } from "./filed-downloads.ts";
 import { type Sighting, selectVersions, toSubmission, type WorkScope } from "./sightings.ts";
 
 /** Returns whether all of an upload could be read. */
@@ -34,8 +35,11 @@ function hasSameCode(a: Sighting, b: Sighting): boolean {
 /** Returns the sightings to go by, and the doubts about their times. */
 export function reconcileTimes(
   scope: WorkScope,
-  all: readonly Sighting[],
+  given: readonly Sighting[],
 ): { sightings: Sighting[]; doubts: Doubt[] } {
+  const all = given.flatMap((one) => preferPushes(one, given));
+  const getDueMs = ({ home }: Sighting) =>
+    Date.parse(scope.folder.policy.chapters[getColumnKey(home[0] ?? "")]?.due ?? "");
   // A table that is passed with a later download gives a rewrite the time of the upload that it replaced.
   const findRival = (one: Sighting, among: readonly Sighting[]) =>
     among.find(
@@ -43,20 +47,22 @@ export function reconcileTimes(
         one.timeMs !== undefined &&
         other.timeMs === one.timeMs &&
         other.download !== one.download &&
-        overlaps(one.home, other.home) &&
+        (overlaps(one.home, other.home) || (one.isFromRecord && getDueMs(one) > getDueMs(other))) &&
         !hasSameCode(one, other) &&
         // The instructor's own folder may have a readable copy of a damaged upload.
         ![one, other].some((copy) => copy.platform === "folder" && !isWhole(copy === one ? other : one)),
     );
   const hasOwnTime = (one: Sighting) =>
     all.some((other) => other.timeMs !== undefined && isSameUpload(one, other) && !findRival(other, all));
-  const current = all.filter(
-    (one) => (!findRival(one, all) || !hasOwnTime(one)) && !isDatedByPushes(one, all),
-  );
+  const current = all.filter((one) => !findRival(one, all) || !hasOwnTime(one));
   // Nothing is downloaded before it is handed in, so a later time belongs to a second upload of the same bytes.
   const listDatedTwins = (one: Sighting) =>
     current.filter(
-      (other) => other !== one && isSameUpload(one, other) && (other.timeMs ?? Infinity) <= one.takenMs,
+      (other) =>
+        other !== one &&
+        other.timeMs !== undefined &&
+        isSameUpload(one, other) &&
+        (other.timeMs <= one.takenMs || hasSameFiles(one.download, other.download)),
     );
   const doubts: Doubt[] = [];
   const sightings = current.filter((one) => one.timeMs !== undefined || listDatedTwins(one).length === 0);
@@ -94,18 +100,24 @@ export function isWhole(sighting: Sighting): boolean {
   );
 }
 
-/** Commit dates can be forged, so they no longer count once the same repository has been read with its pushes. */
-function isDatedByPushes({ upload: { checkout, hash } }: Sighting, all: readonly Sighting[]): boolean {
-  const isBetter = ({ upload }: Sighting) =>
-    upload.checkout?.hasPushes &&
-    (upload.hash === hash || upload.checkout.fetchedMs >= (checkout?.fetchedMs ?? 0));
-  return checkout?.hasPushes === false && all.some(isBetter);
+/** Commit dates can be forged, so they count only after the last push that the same repository has been read with. */
+function preferPushes(one: Sighting, all: readonly Sighting[]): Sighting | [] {
+  const { checkout, hash, works } = one.upload;
+  const pushed = all.map(({ upload }) => upload).filter((upload) => upload.checkout?.hasPushes);
+  if (checkout?.hasPushes !== false || pushed.length === 0) return one;
+  if (pushed.some((other) => other.hash === hash || (other.checkout?.fetchedMs ?? 0) >= checkout.fetchedMs))
+    return [];
+  const pushedMs = Math.max(...pushed.map((other) => other.checkout?.newestMs ?? 0));
+  return {
+    ...one,
+    upload: { ...one.upload, works: works.filter(({ timeMs = Infinity }) => timeMs > pushedMs) },
+  };
 }
 
 function dropSighting(sighting: Sighting): Doubt["apply"] {
   const codes = sighting.upload.works.map(({ code }) => code);
   return changeSubmissions(sighting.timeMs ?? 0, (one) =>
-    codes.includes(one.version?.code ?? "") ? [] : one,
+    codes.includes(one.version?.code ?? "") && one.isForOtherColumn !== sighting.isOwn ? [] : one,
   );
 }
 

@@ -35,16 +35,30 @@ export function readSightings(
   const undated = found.filter(
     ({ sighting, work, submission }) => submission.mayBeLate && (sighting.isOwn || !codes.has(work.code)),
   );
-  const current = sightings.filter((one) => !sightings.some((other) => isNewerCheckout(other, one)));
+  const current = sightings.map((one) =>
+    sightings.some((other) => isNewerCheckout(other, one)) ? keepCommitted(one) : one,
+  );
   const doubts = [
     ...current.flatMap((sighting) => doubtContents(scope, sighting, sightings)),
     ...undated.map(({ sighting, submission }) => doubtMissingTime(scope, sighting, submission)),
-    ...doubtGaps(scope, counted, sightings),
+    ...doubtGaps(scope, [...counted, ...undated], sightings),
   ];
   return { submissions: counted.map(({ submission }) => submission), doubts };
 }
 
-/** A checkout has its whole history, so only its latest reading can leave a doubt. */
+/** A later reading of a checkout replaces the doubts of an earlier one, apart from those about work that has since moved or been merged. */
+function keepCommitted(sighting: Sighting): Sighting {
+  const works = sighting.upload.works.filter(
+    ({ alternative, commit, problem }) => alternative && commit && !problem,
+  );
+  const {
+    checkout = { fetchedMs: 0, newestMs: 0, hasPushes: false },
+    pinned: _,
+    ...upload
+  } = sighting.upload;
+  return { ...sighting, upload: { ...upload, checkout, works, notes: [] } };
+}
+
 function isNewerCheckout(one: Sighting, { upload: other }: Sighting): boolean {
   const { checkout } = one.upload;
   if (!checkout || !isReadable(one) || other.kind !== "checkout") return false;
@@ -71,8 +85,8 @@ export function explainRejection(
   return [`${entries[0]}:`, ...contents, "No work was found.", packAdvice].join(" ");
 }
 
-const nameAlternatives = ({ submitter }: WorkScope, { upload }: Sighting) =>
-  nameDoubt(submitter.name, "other files", upload.hash);
+const nameAlternatives = ({ submitter }: WorkScope, { upload }: Sighting, { code }: StoredWork) =>
+  nameDoubt(submitter.name, "other files", upload.checkout ? code : upload.hash);
 
 function doubtContents(scope: WorkScope, sighting: Sighting, all: readonly Sighting[]): Doubt[] {
   const { folder, column, submitter, due } = scope;
@@ -82,16 +96,16 @@ function doubtContents(scope: WorkScope, sighting: Sighting, all: readonly Sight
     ({ chapter, alternative }) => chapter === getChapterSlug(column) && alternative,
   );
   const problems = [...selectVersions(scope, sighting), ...alternatives].filter(({ problem }) => problem);
+  const remark = problems[0] ? ` ${problems[0].problem}` : "";
   const readings = alternatives.filter(({ problem }) => !problem);
   const doubts: Doubt[] = readings.map((work) => {
     const submission = toSubmission(scope, sighting, work);
     return {
       ...offerAccepting(
-        nameAlternatives(scope, sighting),
+        nameAlternatives(scope, sighting, work),
         `that should count${submission.mayBeLate ? ", as punctual" : ""}`,
       ),
-      cause:
-        `${upload.entries[0]} would earn more in chapter ${getColumnKey(column)} with ${work.alternative}. ${problems[0]?.problem ?? ""}`.trim(),
+      cause: `${upload.entries[0]} would earn more in chapter ${getColumnKey(column)} with ${work.alternative}.${remark}`,
       apply: addSubmissions([submission]),
     };
   });
@@ -184,12 +198,13 @@ function doubtMissingTime(
   const key = getColumnKey(column);
   // Without times, the instructor will usually decide about earlier weeks' work for the whole class at once.
   const name = isOwn ? nameDoubt(submitter.name, "undated", upload.hash) : nameDoubt(`undated-${key}`, home);
+  const remark = identity.isLate ? ", and Canvas marked it as late" : "";
   const otherwise = isOwn && !identity.isLate && identity.timeMs === undefined ? ", or with --on-time" : "";
   return {
     name,
     isAcceptable: true,
     cause: isOwn
-      ? `The time of ${upload.entries[0]} in ${describeDownload(download)} is unknown${identity.isLate ? ", and Canvas marked it as late" : ""}.`
+      ? `The time of ${upload.entries[0]} in ${describeDownload(download)} is unknown${remark}.`
       : `${describeDownload(download)} has work that might earn more in ${key}, but has no time.`,
     step: `Grade that download again with --times and ${timeSources[platform]}${otherwise}.`,
     apply: addSubmissions([submission]),
@@ -213,10 +228,13 @@ function doubtGaps(scope: WorkScope, counted: readonly DatedWork[], sightings: r
       )
       .map((work) => ({ sighting, work, submission: toSubmission(scope, sighting, work) }))
       .filter(
-        ({ submission }) => !submission.mayBeLate && !setAside.includes(nameAlternatives(scope, sighting)),
+        ({ submission, work }) =>
+          !submission.mayBeLate && !setAside.includes(nameAlternatives(scope, sighting, work)),
       ),
   );
-  const accepted = alternatives.filter(({ sighting }) => accept.includes(nameAlternatives(scope, sighting)));
+  const accepted = alternatives.filter(({ sighting, work }) =>
+    accept.includes(nameAlternatives(scope, sighting, work)),
+  );
   const withOpen =
     accepted.length < alternatives.length
       ? fillGaps(scope, [...counted, ...alternatives], "other earlier files")
@@ -224,14 +242,12 @@ function doubtGaps(scope: WorkScope, counted: readonly DatedWork[], sightings: r
   return [...fillGaps(scope, [...counted, ...accepted], "earlier files"), ...withOpen];
 }
 
-function fillGaps(
-  { folder, submitter, column, due }: WorkScope,
-  all: readonly DatedWork[],
-  label: string,
-): Doubt[] {
+function fillGaps(scope: WorkScope, all: readonly DatedWork[], label: string): Doubt[] {
+  const { folder, submitter, column, due } = scope;
   const counted = all.filter(({ sighting }) => sighting.platform !== "git");
   if (counted.length < 2) return [];
   const getKey = ({ sighting, submission }: DatedWork) => [
+    Number(submission.mayBeLate),
     countDaysLate(submission.submittedAt, { timeZone: folder.policy.timeZone, due }),
     sighting.timeMs ?? Math.min(sighting.takenMs, due === undefined ? Infinity : getDeadlineEndMs(due)),
     Number(sighting.fileIds[0] ?? 0),
@@ -254,13 +270,17 @@ function fillGaps(
     );
     const hash = (field: "code" | "folder") => hashJson(combined.map((one) => one[field]));
     const version = { chapter: work.chapter, folder: `work/${hash("folder")}`, code: hash("code"), combined };
+    const filled = { ...submission, id: `${submission.id}-${version.code}`, version };
+    if (filled.mayBeLate) return doubtMissingTime(scope, sighting, filled);
     const missing = [...new Set(earlier.flatMap((one) => one.work.names))].filter(
       (name) => !work.names.includes(name),
     );
     return {
       ...offerAccepting(nameDoubt(submitter.name, label, work.code), "they should count together"),
-      cause: `${sighting.upload.entries[0]} would earn more in chapter ${getColumnKey(column)} with ${missing.join(", ")} from an earlier upload.`,
-      apply: addSubmissions([{ ...submission, id: `${submission.id}-${version.code}`, version }]),
+      cause:
+        `${sighting.upload.entries[0]} would earn more in chapter ${getColumnKey(column)} ` +
+        `with ${missing.join(", ")} from an earlier upload.`,
+      apply: addSubmissions([filled]),
     };
   });
 }

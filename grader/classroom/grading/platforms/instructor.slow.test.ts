@@ -15,7 +15,7 @@ import { killProcess, runProcess, Subprocess } from "#support/subprocess.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { TestClass } from "../test-class.ts";
 
-/** Runs the class reference's script against a server with three pages, and returns the file that it wrote. */
+/** Runs the instructor's guide's script against a server with three pages, and returns the file that it wrote. */
 async function fetchTimes(failingPage?: number): Promise<string> {
   const server = createServer(({ url = "", headers }, response) => {
     const page = Number(new URL(url, origin).searchParams.get("page") ?? 1);
@@ -35,8 +35,8 @@ async function fetchTimes(failingPage?: number): Promise<string> {
   await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void server.close());
   const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const reference = readFileSync(join(projectRoot, "docs/class-reference.md"), "utf8");
-  const [, script] = /```sh\nurl="https:\/\/canvas\.example\.edu(.*?)```/s.exec(reference) ?? [];
+  const guide = readFileSync(join(projectRoot, "docs/instructors.md"), "utf8");
+  const [, script] = /```sh\nurl="https:\/\/canvas\.example\.edu(.*?)```/s.exec(guide) ?? [];
   const cwd = createTestFolder();
   await runProcess("sh", ["-c", `url="${origin}${script}`], {
     cwd,
