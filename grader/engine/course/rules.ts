@@ -219,6 +219,11 @@ export const { rules: commonRules, anomalies: commonAnomalies } = defineRules(
       statement: "a function doesn't modify its arguments",
       anomalies: { modifiedInput: "Modified input" },
     },
+    pace: {
+      class: "convention",
+      statement: "a node retries, inquires and sends heartbeats as often as its stub says",
+      anomalies: { slowPace: "Slow pace" },
+    },
     budget: {
       class: "cost",
       statement: "a design stays within the budget of its challenge",
