@@ -12,6 +12,7 @@ import {
 import { EffectApplier } from "./apply-effects.ts";
 import { BudgetCounter } from "./budgets.ts";
 import { auditDeterminism, auditLongRuns } from "./determinism-audit.ts";
+import type { TimerFolding } from "./fold-timers.ts";
 import { findGrowingFields, type GrowingField } from "./growing-fields.ts";
 import { HiddenStateError } from "./hidden-state.ts";
 import { InternTable } from "./intern-table.ts";
@@ -29,9 +30,9 @@ import { SymmetryReducer } from "./symmetry.ts";
 /**
  * Searches breadth-first for a reachable state that violates an invariant, and returns a shortest path to it.
  *
- * Timer delays are ignored, clocks don't advance, and `ctx.random` restarts at every event. So a protocol whose safety
- * depends on timing can't be checked, and only one outcome of each random choice is explored. A handler that throws or
- * misuses its context counts as a violation.
+ * Timer delays are ignored and clocks don't advance, except as `timerLimits` asks, and `ctx.random` restarts at every
+ * event. So a protocol whose safety depends on timing can't be checked, and only one outcome of each random choice is
+ * explored. A handler that throws or misuses its context counts as a violation.
  *
  * If a node has state that can't be compared, such as a closure, or `#private` fields outside the grader and `npx vitest`,
  * its states are told apart by their histories. That finds violations, though not always by a shortest path.
@@ -43,7 +44,7 @@ import { SymmetryReducer } from "./symmetry.ts";
  */
 export function explore(options: ExploreOptions): ExplorationResult {
   installTraps();
-  if (options.trustsFields) return searchTrusted(options);
+  if (options.trustsFields) return searchWithFolding(options);
   const validated = validateInvariants(options);
   const hidden = new Map<string, HiddenStateError>();
   // Every duplicate makes a new history, so a search without them reaches much deeper.
@@ -61,8 +62,35 @@ export function explore(options: ExploreOptions): ExplorationResult {
   );
 }
 
+/** The options of one of the searches that {@link searchWithFolding} makes. */
+type FoldedOptions = ExploreOptions & { readonly folding?: TimerFolding };
+
+/**
+ * Searches with each batch ended at once, which takes a node that batches as deep as any other. If the nodes do batch, a
+ * second search looks at what can happen inside a batch. That one seldom finishes, so it counts only if it finds a violation.
+ */
+function searchWithFolding(options: ExploreOptions): ExplorationResult {
+  const { timerLimits } = options;
+  if (!timerLimits) return searchTrusted(options);
+  let hasBatches = false;
+  const onFlush = () => {
+    hasBatches = true;
+  };
+  const fold = (flushes: TimerFolding["flushes"]) => ({
+    ...options,
+    folding: { ...timerLimits, flushes, onFlush },
+  });
+  let result = searchTrusted(fold("new"));
+  // Firing a periodic tick after every event makes many more states, so it is only for nodes that wait for one to send.
+  if (hasBatches && !result.violation && result.hasReachedSituation === false)
+    result = searchTrusted(fold("all"));
+  if (!hasBatches || result.violation) return result;
+  const inside = searchTrusted(fold("none"));
+  return inside.violation ? inside : result;
+}
+
 /** If the search runs out of states, names the fields that are to blame, and tries again without those that only count. */
-function searchTrusted(options: ExploreOptions): ExplorationResult {
+function searchTrusted(options: FoldedOptions): ExplorationResult {
   const { result, space } = searchUntilStable(options, new Map(), false);
   if (!space || result.stopped !== "state budget" || result.merging === "by history") return result;
   const fields = findGrowingFields(space.nodeStates);
@@ -145,7 +173,7 @@ function validateInvariants(options: ExploreOptions): ExploreOptions {
   return { ...options, invariants, stateInvariants };
 }
 
-function createStateSpace(options: ExploreOptions, policy: MergePolicy): StateSpace {
+function createStateSpace(options: FoldedOptions, policy: MergePolicy): StateSpace {
   const { nodes, clients = {}, requests = {}, budgets = [], invariants = [] } = options;
   const ids = [...Object.keys(nodes), ...Object.keys(clients)];
   validateIds(options, ids);
@@ -160,6 +188,7 @@ function createStateSpace(options: ExploreOptions, policy: MergePolicy): StateSp
       number,
       create: create as NodeSpec["create"],
       canCrash: isNode && (options.prefix !== undefined || budgetCounter.getCrashCosts(id) !== undefined),
+      folding: options.folding,
       knows: (to) => known.has(to) || (to === app && isNode),
     };
   });
@@ -213,6 +242,7 @@ function runSearch(
     space,
     root: prefix.row,
     stateInvariants: options.stateInvariants ?? [],
+    situation: options.situation,
     maxStates: options.maxStates ?? 200_000,
     symmetry: options.symmetry && new SymmetryReducer(space, options.symmetry),
     onProgress: options.onProgress,
@@ -229,6 +259,7 @@ function runSearch(
     transitions: space.stepCount,
     handlerRuns: space.nodeStates.handlerRuns,
     depth: search.depth,
+    ...(options.situation && { hasReachedSituation: search.hasReachedSituation }),
     merging: hidden.size > 0 ? "by history" : "by state",
     ...(hidden.size > 0 && { hiddenState: describeHiddenState(hidden) }),
     ...buildResult({ options, space, origin, prefix, ending, states: search.stateCount }),

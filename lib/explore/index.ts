@@ -66,8 +66,10 @@ export type {
   PathStep,
   SearchPrefix,
   SearchProgress,
+  SearchSituation,
   StateInvariant,
   SymmetryOptions,
+  TimerLimits,
 } from "./options.ts";
 export { formatExplorationReplay, parseExplorationReplay } from "./replay-string.ts";
 export type { Counterexample, ExplorationResult } from "./result.ts";

@@ -12,6 +12,7 @@ import {
   runHandler,
   watchClock,
 } from "#lib/sim";
+import { TimerFolder, type TimerFolding } from "./fold-timers.ts";
 
 /** The static description of one node or client in the system being checked. */
 export interface NodeSpec {
@@ -20,6 +21,7 @@ export interface NodeSpec {
   readonly number: number;
   readonly create: () => AnyNode;
   readonly canCrash: boolean;
+  readonly folding?: TimerFolding | undefined;
   /** Reports whether the node may send messages to `id`. */
   knows(id: NodeId): boolean;
 }
@@ -34,11 +36,15 @@ export interface HandlerInputs {
 
 /**
  * One incarnation of a node: the object and its context. Both clocks are frozen at 0 and the random stream restarts at
- * every event, so that the node's behavior depends only on its state and not on the path that led there.
+ * every event, so that the node's behavior depends only on its state and not on the path that led there. Only a
+ * {@link TimerFolder} moves the clocks.
  */
 export class NodeInstance {
   /** Whether the latest handler read a clock. It stays false unless the clock is watched. */
   hasReadClock = false;
+  /** The number of handler calls so far. With folded timers, one event may take many. */
+  runCount = 0;
+  readonly folder: TimerFolder | undefined;
   readonly #actor;
   readonly #random: EventRandom;
 
@@ -50,6 +56,7 @@ export class NodeInstance {
     this.#actor.isUp = true;
     this.#actor.incarnation = 1;
     this.#actor.ctx = new RecordingContext(id, this.#random, durable.copy(), (to) => spec.knows(to));
+    this.folder = spec.folding && new TimerFolder(spec.folding, this);
     if (!watchesClock) return;
     watchClock(this.#actor.ctx, () => {
       this.hasReadClock = true;
@@ -57,9 +64,15 @@ export class NodeInstance {
   }
 
   handle(event: PendingEvent, inputs?: HandlerInputs): HandlerResult {
+    return this.folder?.handle(event) ?? this.run(event, inputs?.clockMs ?? 0, inputs?.draw);
+  }
+
+  /** Runs exactly one handler. */
+  run(event: PendingEvent, clockMs: number, draw?: number): HandlerResult {
+    this.runCount++;
     this.hasReadClock = false;
-    this.#random.reset(inputs?.draw);
-    return runHandler(this.#actor, event, inputs?.clockMs ?? 0, 0);
+    this.#random.reset(draw);
+    return runHandler(this.#actor, event, clockMs, 0);
   }
 
   /** Whether the latest handler drew a random number. */

@@ -38,7 +38,7 @@ export class NodeStateTable {
   readonly merges: StateMerge[] = [];
   /** The number of handler calls for a new pair of state and event. */
   handlerRuns = 0;
-  /** The number of handler calls spent on rebuilding objects. */
+  /** The number of handler calls spent on rebuilding objects and on folded timers. */
   replayRuns = 0;
   /** The class name of each node that has started, by node index. */
   readonly classNames: string[] = [];
@@ -135,7 +135,9 @@ export class NodeStateTable {
 
   /** Runs a handler. A module variable may show itself in just one call, so unless the fields are trusted, all are compared. */
   #handle(instance: NodeInstance, nodeState: NodeState, event: number): HandlerResult {
+    const { runCount } = instance;
     const handled = instance.handle(this.pending(nodeState, event));
+    this.replayRuns += instance.runCount - runCount - 1;
     if (this.#policy.trustsFields) return handled;
     const known = this.knownEffects.get(nodeState) ?? new Map<number, string>();
     const effects = "effects" in handled ? JSON.stringify(handled.effects) : undefined;
@@ -290,7 +292,7 @@ export class NodeStateTable {
     if (!this.#policy.trustsFields) this.#checkComparable(spec, instance);
     const { fields, isOpaque } = instance.snapshot;
     for (const { path } of this.#policy.ignoredFields ?? []) deleteField(fields, path);
-    if (!isOpaque) return JSON.stringify(fields);
+    if (!isOpaque) return JSON.stringify(fields) + (instance.folder?.key ?? "");
     const message = `an object of ${instance.className} holds a value that can't be compared, such as a function`;
     throw new HiddenStateError(instance.className, message);
   }

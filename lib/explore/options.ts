@@ -53,8 +53,30 @@ export interface ExploreOptions {
    * @default false
    */
   readonly rejectsFrozenInputs?: boolean;
+  /** With `trustsFields`, folds idle ticks and the timers of batches into other steps, so that they use up no budget. */
+  readonly timerLimits?: TimerLimits;
+  /** What the search exists for. The result says whether it got there. */
+  readonly situation?: SearchSituation;
   /** Called after every 10,000 states that the search has expanded. */
   onProgress?(progress: SearchProgress): void;
+}
+
+/** The delays by which a search tells a node's timeouts from its ticks and batches. */
+export interface TimerLimits {
+  /** The longest that a node may hold a batch, in ms. */
+  readonly maxBatchMs: number;
+  /** The longest that a node may tick without acting, in ms. It must exceed every timeout in the configuration. */
+  readonly maxIdleMs: number;
+}
+
+/** A situation that a search must reach if its result is to mean anything. */
+export interface SearchSituation {
+  /** A clause that describes it, such as "two servers are candidates in one term". */
+  readonly description: string;
+  /** Returns whether a path that has sent these messages, including those to applications, has reached it. */
+  isReached(
+    sent: readonly { readonly from: NodeId; readonly to: NodeId; readonly message: unknown }[],
+  ): boolean;
 }
 
 /**

@@ -1,4 +1,5 @@
 import { app, canonical, DurableDisk, type Effect, type NodeId, type Recorder, timerKey } from "#lib/sim";
+import { isFoldedFiring } from "./fold-timers.ts";
 import { NodeInstance, type NodeSpec } from "./node-instance.ts";
 import type { PathStep } from "./options.ts";
 
@@ -62,13 +63,20 @@ export class PathRecorder {
       timer: step.timer,
     });
     if ("failure" in handled) return;
-    const { effects } = handled;
-    this.#recorder.effects?.(this.#row, effects, crashAfter ?? effects.length);
-    for (const effect of effects.slice(0, crashAfter)) this.#perform(replayed, effect);
+    const note = this.#performAll(replayed, handled.effects, crashAfter ?? handled.effects.length);
     this.#recordState(replayed);
-    if (crashAfter === undefined) return;
-    const note = `after ${crashAfter} of the ${effects.length} effects of its handler`;
-    this.#crash(replayed, step.survivors ?? 0, note);
+    if (crashAfter !== undefined) this.#crash(replayed, step.survivors ?? 0, note);
+  }
+
+  /** Performs the first `count` effects, with an event for each folded timer. Returns a note about where that ended. */
+  #performAll(replayed: ReplayedNode, effects: readonly Effect[], count: number): string {
+    const firing = effects.find(isFoldedFiring);
+    const own = firing ? effects.slice(0, effects.indexOf(firing)) : effects;
+    this.#recorder.effects?.(this.#row, own, Math.min(count, own.length));
+    for (const effect of own.slice(0, count)) this.#perform(replayed, effect);
+    if (!firing || count <= own.length) return `after ${count} of the ${own.length} effects of its handler`;
+    this.#row = this.#recordEvent({ kind: "timer", node: replayed.spec.id, timer: firing.timer }, replayed);
+    return this.#performAll(replayed, effects.slice(own.length + 1), count - own.length - 1);
   }
 
   /** Records the event itself, without its effects, and returns its row. */

@@ -65,6 +65,8 @@ export interface ExplorationResult {
   readonly hiddenState?: string;
   /** With `trustsFields`, the fields that change with every duplicate of a message, if the search ran out of states. */
   readonly growingFields?: readonly string[];
+  /** Whether the search reached the situation that its options name. It is absent if they name none. */
+  readonly hasReachedSituation?: boolean;
 }
 
 /** The inputs and the final state of a search. */

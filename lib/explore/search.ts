@@ -1,10 +1,10 @@
 import type { StepOutcome } from "./node-state.ts";
-import type { SearchProgress, StateInvariant } from "./options.ts";
+import type { SearchProgress, SearchSituation, StateInvariant } from "./options.ts";
 import type { SearchMove } from "./search-move.ts";
 import type { StateSpace, StepVisitor } from "./state-space.ts";
 import type { SymmetryReducer } from "./symmetry.ts";
 import { grow, RowTable } from "./tables.ts";
-import { checkStateInvariants } from "./view.ts";
+import { checkStateInvariants, RowStateView } from "./view.ts";
 
 /** The way in which a search ended. `states`, `steps` and `replays` name the limit that it reached. */
 export type SearchEnding =
@@ -16,6 +16,7 @@ export interface BreadthFirstOptions {
   readonly space: StateSpace;
   readonly root: Int32Array;
   readonly stateInvariants: readonly StateInvariant[];
+  readonly situation?: SearchSituation | undefined;
   readonly maxStates: number;
   readonly symmetry: SymmetryReducer | undefined;
   readonly onProgress: ((progress: SearchProgress) => void) | undefined;
@@ -40,6 +41,10 @@ export class BreadthFirstSearch implements StepVisitor {
   #parents = new Int32Array(1024);
   /** The distance in steps to the newest state, not counting each node's first start. */
   depth = 0;
+  /** Whether some state so far is in the situation that the options name. */
+  hasReachedSituation = false;
+  /** The sets of messages that have been searched for that situation. Many states share each one. */
+  readonly #examinedSets = new Set<number>();
   #current = -1;
   #violation: ViolationSite | undefined;
   /** Whether the search has found more than `maxStates` states. */
@@ -105,6 +110,15 @@ export class BreadthFirstSearch implements StepVisitor {
     this.#parents[index] = this.#current;
     if (stateInvariants.length > 0 && checkStateInvariants(space, row, stateInvariants))
       this.#violation = { index, move: undefined };
+    if (!this.hasReachedSituation) this.#lookForSituation(row);
+  }
+
+  #lookForSituation(row: Int32Array): void {
+    const { space, situation } = this.#options;
+    const set = row[space.width - 2] as number;
+    if (!situation || this.#examinedSets.has(set)) return;
+    this.#examinedSets.add(set);
+    this.hasReachedSituation = situation.isReached(new RowStateView(space, row).listMessages());
   }
 
   #buildViolationEnding(): SearchEnding {

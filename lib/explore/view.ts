@@ -49,16 +49,17 @@ export class RowStateView implements GlobalStateView {
   }
 
   sentToApp(id: NodeId): readonly unknown[] {
-    return this.#listMessages()
+    return this.listMessages()
       .filter(({ from, to }) => from === id && to === app)
       .map(({ message }) => message);
   }
 
   sent(): readonly { readonly from: NodeId; readonly to: NodeId; readonly message: unknown }[] {
-    return this.#listMessages().filter(({ to }) => to !== app);
+    return this.listMessages().filter(({ to }) => to !== app);
   }
 
-  #listMessages() {
+  /** Lists the distinct messages so far, including those to applications. */
+  listMessages() {
     return this.#listItems().filter((item) => item?.kind === "message");
   }
 

@@ -1,4 +1,5 @@
-import type { ExploreOptions, NamedExploration } from "#lib/explore";
+import { maxBatchMs } from "#engine/testkit/node-model.ts";
+import type { ExploreOptions, NamedExploration, SearchSituation } from "#lib/explore";
 import type { AnyNode, Context, NodeId } from "#lib/sim";
 import type { Exercise, Submit, Work } from "#protocol/10-two-phase-commit";
 import { atomicity, type Message, readerIsolation, unanimity } from "./invariants.ts";
@@ -42,6 +43,21 @@ class ReaderClient {
   }
 }
 
+/** The dangerous moments of two-phase commit all follow an inquiry, or race with one. */
+function describeSituation({ cooperativeTermination, lastVotesNo }: ModelConfig): SearchSituation {
+  const outcome = lastVotesNo ? "Abort" : "Commit";
+  const asked = cooperativeTermination ? "another participant" : "the coordinator";
+  return {
+    description: `a participant asks ${asked} about a transaction that ${lastVotesNo ? "aborts" : "commits"}`,
+    isReached(sent) {
+      const listSent = (type: Message["type"]) =>
+        sent.filter(({ message }) => (message as Message).type === type);
+      const isAsked = listSent("Inquire").some(({ to }) => to.startsWith(cooperativeTermination ? "p" : "c"));
+      return isAsked && listSent(outcome).some(({ from }) => from === "c");
+    },
+  };
+}
+
 export function buildModel({ Coordinator, Participant }: NodeClasses, model: ModelConfig): ExploreOptions {
   const {
     participantCount,
@@ -72,6 +88,8 @@ export function buildModel({ Coordinator, Participant }: NodeClasses, model: Mod
     ...(hasReader && { clients: { x: () => new ReaderClient() as AnyNode } }),
     requests: { c: [buildTransfer(participants, lastVotesNo)] },
     budgets: [{ crashes }],
+    timerLimits: { maxBatchMs, maxIdleMs: 2 * timeouts.voteTimeoutMs },
+    situation: describeSituation(model),
     invariants: [atomicity(), unanimity(participants), ...(hasReader ? [readerIsolation(reader)] : [])],
   };
 }

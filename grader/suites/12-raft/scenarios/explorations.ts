@@ -1,6 +1,7 @@
-import type { ExploreOptions, NamedExploration, PathStep } from "#lib/explore";
+import { maxBatchMs } from "#engine/testkit/node-model.ts";
+import type { ExploreOptions, NamedExploration, PathStep, SearchSituation } from "#lib/explore";
 import type { AnyNode, NodeId } from "#lib/sim";
-import type { Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
+import type { AppendEntries, Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
 import { config, numberedIds } from "./config.ts";
 import { messageInvariants } from "./invariants.ts";
 
@@ -32,6 +33,7 @@ export function buildExploration({ Raft }: Work, model: ModelConfig): ExploreOpt
     requests: Object.fromEntries(requests),
     budgets: [...three.map((node, i) => ({ timers: timers[i] as number, node })), { crashes }],
     invariants: messageInvariants(),
+    timerLimits: { maxBatchMs, maxIdleMs: 2 * config.electionMaxMs },
     ...(prefix && { prefix: { choose: createChooser(prefix), dropMessages: true } }),
   };
 }
@@ -42,13 +44,14 @@ function createChooser(
 ): (possible: readonly PathStep[], taken: number) => PathStep | undefined {
   return (possible, taken) => {
     const matches = prefix[taken];
-    return matches && possible.find((step) => step.crashAfter === undefined && matches(step));
+    const steps = possible.filter((step) => step.crashAfter === undefined && matches?.(step));
+    return steps.find(({ timer }) => timer === "election") ?? steps[0];
   };
 }
 
-/** Matches the firing of a server's election timer. */
+/** Matches the firing of any of a server's timers. If none is called "election", it is probably a tick. */
 const electionTimeout = (node: NodeId): StepMatcher => {
-  return (step) => step.kind === "timer" && step.node === node && step.timer === "election";
+  return (step) => step.kind === "timer" && step.node === node;
 };
 
 const proposal = (node: NodeId): StepMatcher => {
@@ -88,12 +91,53 @@ export const models = {
   figure8Crash: { timers: [1, 0, 1], crashes: 1, proposals: { n1: "x", n3: "y" }, prefix: figure8 },
 } satisfies { readonly [name: string]: ModelConfig };
 
-const nameExploration = (name: string, model: ModelConfig, states: number): NamedExploration<Exercise> => {
-  return { name, options: (work) => ({ ...buildExploration(work, model), maxStates: states }) };
+type Sent = Parameters<SearchSituation["isReached"]>[0];
+
+function listSent<Type extends RaftMessage["type"]>(sent: Sent, type: Type) {
+  return sent.filter(({ message }) => (message as RaftMessage).type === type) as readonly {
+    readonly from: NodeId;
+    readonly message: Extract<RaftMessage, { type: Type }>;
+  }[];
+}
+
+const contestedElection: SearchSituation = {
+  description: "one of two candidates in the same term wins",
+  isReached: (sent) =>
+    listSent(sent, "BecameLeader").some((winner) =>
+      listSent(sent, "RequestVote").some(
+        ({ from, message }) => from !== winner.from && message.term === winner.message.term,
+      ),
+    ),
 };
 
+const committedCommand: SearchSituation = {
+  description: "a command is committed",
+  isReached: (sent) => listSent(sent, "Apply").length > 0,
+};
+
+const inheritedEntry: SearchSituation = {
+  description: "a leader replicates an entry of an earlier term, while a rival has a newer one",
+  isReached(sent) {
+    const hasRival = listSent(sent, "BecameLeader").some(({ from }) => from === "n3");
+    const isInherited = ({ from, message }: { from: NodeId; message: AppendEntries }) =>
+      from === "n1" &&
+      Array.isArray(message.entries) &&
+      message.entries.some((entry) => entry?.term < message.term);
+    return hasRival && listSent(sent, "AppendEntries").some(isInherited);
+  },
+};
+
+function nameExploration(
+  name: string,
+  model: ModelConfig,
+  situation: SearchSituation,
+  maxStates: number,
+): NamedExploration<Exercise> {
+  return { name, options: (work) => ({ ...buildExploration(work, model), situation, maxStates }) };
+}
+
 export const explorations = {
-  twoCandidates: nameExploration("12/two-candidates", models.twoCandidates, 100_000),
-  oneTerm: nameExploration("12/one-term", models.heartbeat, 100_000),
-  figure8: nameExploration("12/figure-8-exhaustive", models.figure8, 250_000),
+  twoCandidates: nameExploration("12/two-candidates", models.twoCandidates, contestedElection, 100_000),
+  oneTerm: nameExploration("12/one-term", models.heartbeat, committedCommand, 100_000),
+  figure8: nameExploration("12/figure-8-exhaustive", models.figure8, inheritedEntry, 250_000),
 };
