@@ -79,7 +79,7 @@ function checkSender(bug?: Bug, batchMs = 0): void {
         timeScaleMs: retryMs,
         replyTypes: ["Copied"],
         retries: {
-          withinMs: retryMs,
+          paceMs: retryMs,
           anomaly: anomalies.stall,
           describeWork: () => (pending.size > 0 ? "a copy" : undefined),
         },

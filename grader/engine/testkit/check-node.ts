@@ -1,4 +1,3 @@
-import { assertThat } from "./assert.ts";
 import type { Choices } from "./choices.ts";
 import { defaultRuns } from "./context/settings.ts";
 import { drawCrashPosition } from "./crash-points.ts";
@@ -77,6 +76,7 @@ export function checkNode<Message>(
         model.check?.();
         continueSweep?.();
       });
+      if (!sweep && model.busyEvents && steps !== 0 && random.chance(0.25)) keepBusy(node, model);
       node.plannedCrash = undefined;
       node.settle();
       model.finish?.();
@@ -88,6 +88,18 @@ export function checkNode<Message>(
     { property: createCheck("pairs"), runs: runs / 200, series: "pairs" },
   ];
   checkProperties([{ property: createCheck(), runs }, ...(steps === 0 ? [] : sweeps)]);
+}
+
+function keepBusy<Message>(node: NodeDriver<Message>, model: NodeModel<Message>): void {
+  if (model.faultWeights?.wait === 0) return;
+  node.plannedCrash = undefined;
+  for (const event of model.busyEvents?.flatMap((name) => model.events[name] ?? []) ?? []) {
+    node.runBusy(() => {
+      if (event.weight > 0 && (event.isEnabled?.() ?? true)) event.run();
+      node.settle();
+      model.check?.();
+    });
+  }
 }
 
 type FaultEvents = { readonly [name in keyof typeof defaultFaultWeights]: Omit<ModelEvent, "weight"> };
@@ -156,10 +168,15 @@ function runOutage<Message>(
   const work = retries?.describeWork();
   if (!retries || work === undefined) return;
   const silentMs = Math.min(ms, node.nowMs - node.lastSendMs);
-  assertThat(
-    silentMs <= retries.withinMs + maxBatchMs,
+  if (silentMs <= retries.paceMs + maxBatchMs) return;
+  const { lastSendMs } = node;
+  node.expectAtPace(
+    retries.paceMs - silentMs,
+    () => node.lastSendMs > lastSendMs || retries.describeWork() === undefined,
     retries.anomaly,
-    `${self} hasn't finished ${work}, but it sent nothing in the last ${silentMs} ms of a ${ms} ms outage. ` +
-      `Expected a retry at least every ${retries.withinMs} ms`,
+    () =>
+      `${self} hasn't finished ${work}, but it sent nothing in the last ${silentMs} ms of a ${ms} ms outage. ` +
+      `Expected a retry at least every ${retries.paceMs} ms`,
   );
+  node.advance(0);
 }

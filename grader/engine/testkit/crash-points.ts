@@ -3,7 +3,7 @@
  */
 
 import type { Choices } from "./choices.ts";
-import type { HandlerCrash, HandlerEffects } from "./node-driver.ts";
+import type { HandlerCrash, HandlerEffects } from "./crash-hooks.ts";
 
 /** The maximum number of unsynced writes for which every subset is tried. */
 const maxExhaustiveWrites = 4;

@@ -2,19 +2,25 @@ import type { Anomaly, MessageCitation } from "#lib/sim";
 
 /** Something that a node must do by a certain time. */
 export interface Deadline {
-  readonly atMs: number;
+  atMs: number;
+  /** Set if this is only a pace. The node may then be this much later, at the cost of a convention. */
+  graceMs?: number;
   isMet(): boolean;
   /** A function is called when the deadline is missed, and can then name whatever is still outstanding. */
   readonly anomaly: Anomaly | (() => Anomaly);
   /** The event that started the wait. */
   readonly citations: readonly MessageCitation[];
   /** Says what happened, if the deadline is missed. */
-  describe(): string;
+  describe: () => string;
 }
 
 /** The deadlines that a node hasn't met yet. */
 export class Deadlines {
+  /** The number of times that a pace has been missed. */
+  lateCount = 0;
   #pending: Deadline[] = [];
+  /** The pending deadlines that are in their grace period. */
+  readonly #late = new Set<Deadline>();
 
   add(deadline: Deadline): void {
     this.#pending.push(deadline);
@@ -22,14 +28,34 @@ export class Deadlines {
 
   clear(): void {
     this.#pending = [];
+    this.#late.clear();
+  }
+
+  /** Turns a missed pace into a deadline at the end of its grace period. */
+  extend(deadline: Deadline, graceMs: number): void {
+    const text = `${deadline.describe()}. Waiting another ${Math.round(graceMs / 1000)} seconds didn't help`;
+    Object.assign(deadline, { atMs: deadline.atMs + graceMs, graceMs: 0, describe: () => text });
+    this.#late.add(deadline);
+    this.lateCount++;
+  }
+
+  /** Lists the deadlines that are in their grace period. */
+  listLate(): Deadline[] {
+    return [...this.#late];
+  }
+
+  /** Returns whether a deadline that was late has been met, or canceled by a crash. */
+  isOver(deadline: Deadline): boolean {
+    return !this.#late.has(deadline) || deadline.isMet();
   }
 
   postpone(ms: number): void {
-    this.#pending = this.#pending.map((deadline) => ({ ...deadline, atMs: deadline.atMs + ms }));
+    for (const deadline of this.#pending) deadline.atMs += ms;
   }
 
   removeMet(): void {
     if (this.#pending.length > 0) this.#pending = this.#pending.filter((deadline) => !deadline.isMet());
+    for (const deadline of this.#late) if (deadline.isMet()) this.#late.delete(deadline);
   }
 
   /**

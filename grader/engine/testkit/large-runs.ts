@@ -88,6 +88,35 @@ export class LargeRun<Message> extends NodeDriver<Message> {
   }
 }
 
+/** A node, and the requests with which {@link checkSteadyStream} keeps it busy. */
+export interface SteadyStream<Message> extends Omit<LargeRunSetup<Message>, "peers" | "respond"> {
+  /** The peer that sends the requests. */
+  readonly from: NodeId;
+  /** Returns a request that the node must make durable before it replies. */
+  createRequest(index: number): Message;
+  /** What never replying is. */
+  readonly anomaly: Anomaly;
+}
+
+/**
+ * Sends a node a request every millisecond, until it replies to any. One that restarts the timer of its batch with each
+ * request keeps every deadline of a model, whose requests come in short bursts, but replies to nobody under a steady load.
+ */
+export function checkSteadyStream<Message>(stream: SteadyStream<Message>): void {
+  const { self, from, createNode, createRequest, anomaly } = stream;
+  const node = new LargeRun({ self, peers: [from], createNode, respond: () => undefined });
+  for (let i = 0; i < largeCount; i++) {
+    node.deliver(from, createRequest(i));
+    node.advance(1);
+    if (node.network.inFlight.some(({ to }) => to === from)) return;
+  }
+  fail(
+    anomaly,
+    `${from} sent ${self} a request every millisecond for ${largeCount} ms. Expected replies, got none. ` +
+      "A new request must not postpone the end of a batch",
+  );
+}
+
 /** How long a test waits before it checks that a node still remembers what it must remember forever. It is a week. */
 export const longWaitMs = 7 * 86_400_000;
 

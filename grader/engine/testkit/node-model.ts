@@ -44,6 +44,8 @@ export interface NodeModel<Message> {
   readonly timeScaleMs: number;
   /** The protocol's own events, such as a client's request or a rival's takeover. */
   readonly events: { readonly [name: string]: ModelEvent };
+  /** Names the events that must not postpone a retry for good. A few runs end with a steady stream of each. */
+  readonly busyEvents?: readonly string[];
   /** Overrides {@link defaultFaultWeights}. Use 0 only for a fault that the stub rules out. */
   readonly faultWeights?: { readonly [name in keyof typeof defaultFaultWeights]?: number };
   /** Delivers the node's messages to itself immediately and exactly once. Set it if the stub guarantees that. */
@@ -55,8 +57,8 @@ export interface NodeModel<Message> {
   readonly replyTypes?: readonly string[];
   /** Makes every outage check that a node with unfinished work is still retrying at the end of it. */
   readonly retries?: {
-    /** The longest that the contract lets the node stay silent, in ms. */
-    readonly withinMs: number;
+    /** The longest that the stub's pace lets the node stay silent, in ms. */
+    readonly paceMs: number;
     /** The anomaly that giving up is. */
     readonly anomaly: Anomaly;
     /** Returns what the node should be retrying, as a noun phrase such as "the write of x", or undefined. */

@@ -6,9 +6,10 @@
  */
 
 import { app, type Effect } from "#lib/sim";
+import type { HandlerEffects } from "./crash-hooks.ts";
 import type { WorkloadCrash } from "./crash-points.ts";
 import type { Envelope } from "./model-network.ts";
-import type { HandlerEffects, NodeDriver } from "./node-driver.ts";
+import type { NodeDriver } from "./node-driver.ts";
 import { maxBatchMs } from "./node-model.ts";
 
 /** Something that happens between one of a workload's deliveries and the sync that it leads to. */

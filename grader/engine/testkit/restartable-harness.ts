@@ -6,7 +6,7 @@ import {
   type SentMessage,
   type SurvivingWrites,
 } from "#lib/sim";
-import type { CrashHooks } from "./node-driver.ts";
+import type { CrashHooks } from "./crash-hooks.ts";
 import { maxBatchMs } from "./node-model.ts";
 
 /**

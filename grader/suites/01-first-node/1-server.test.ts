@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { assertEqual, checkNode, createMany } from "#engine/testkit/index.ts";
+import { assertEqual, checkNode, checkSteadyStream, createMany, vary } from "#engine/testkit/index.ts";
 import type { Exercise, ServerMessage } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
 import { checkServerLife } from "./directed/long-life.ts";
@@ -155,7 +155,22 @@ describe("Step 4: Crashes and durability", () => {
 });
 
 describe("The whole part", () => {
-  test("it keeps serving, and serves again after a long outage", () => checkServerLife(exercise.Server));
+  test("it keeps serving, and serves again after a long outage", () => {
+    checkSteadyStream<ServerMessage>({
+      self: "s1",
+      from: "c1",
+      createNode: createServer,
+      createRequest: (i) => ({
+        type: "Add",
+        requestId: i + 1,
+        firstIncomplete: 1,
+        counter: vary("seats"),
+        amount: 1,
+      }),
+      anomaly: anomalies.missingReply.of("c1"),
+    });
+    checkServerLife(exercise.Server);
+  });
 });
 
 describe("Costs and conventions", () => {

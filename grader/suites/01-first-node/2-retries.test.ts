@@ -349,6 +349,16 @@ describe("Step 7: Exponential backoff", () => {
       // Jitter that is added on top of the cap is for the next step to report.
       const byClient = Array.from({ length: 8 }, (_, i) => sampleLongWait(2000 + i, isBusy, 800));
       const count = Math.min(...byClient.map((delays) => delays.length));
+      // An overflow may shorten only a few delays. Eight full jitters are this short less than once in 10^9 times.
+      for (let k = 10; k < count; k++) {
+        const mean = computeMean(byClient.map((delays) => delays[k] as number));
+        assertThat(
+          mean >= 25,
+          isBusy ? anomalies.sharedBackoff : anomalies.collapsedBackoff,
+          `${isBusy ? "while other calls came and went, one" : "a call"} got no reply. With baseMs 50 and capMs 800, ` +
+            `expected a mean delay of at least 200 ms after attempt ${k + 1}, got ${mean} ms`,
+        );
+      }
       for (let k = 10; k + 10 <= count; k += 5) {
         const mean = computeMean(byClient.flatMap((delays) => delays.slice(k, k + 10)));
         assertThat(
@@ -365,14 +375,19 @@ describe("Step 7: Exponential backoff", () => {
 
 describe("Step 8: Jitter", () => {
   test("jitter spreads out the retries of clients that start together, between 1 ms and the limit", () => {
-    for (const [k, delays] of sampleDelays(100, 40, 3).entries()) {
+    const isSpread = (delays: number[]) =>
+      new Set(delays).size >= 6 && Math.max(...delays) >= 1.1 * Math.min(...delays);
+    // A coarse tick or a narrow jitter leaves few values, and a small sample may miss one of them.
+    const few = sampleDelays(100, 40, 3);
+    const isClear = few.every(isSpread) || few.some((delays) => new Set(delays).size === 1);
+    for (const [k, delays] of (isClear ? few : sampleDelays(100, 1000, 3)).entries()) {
       const min = Math.min(...delays);
       const max = Math.max(...delays);
       const distinctCount = new Set(delays).size;
       assertThat(
-        distinctCount >= 6 && max >= 1.1 * min,
+        isSpread(delays),
         anomalies.thunderingHerd,
-        `40 clients with baseMs 100 all waited ${min === max ? `exactly ${min}` : `${min} to ${max}`} ms ` +
+        `${delays.length} clients with baseMs 100 all waited ${min === max ? `exactly ${min}` : `${min} to ${max}`} ms ` +
           `before retry ${k + 1}. Expected at least 6 distinct delays, ` +
           `the longest 10% above the shortest, got ${distinctCount}. Draw each delay from ctx.random`,
       );

@@ -9,10 +9,11 @@ import { FollowerModel, type FollowerModelOptions } from "./model/follower.ts";
 import { manyCrashes, noCrashes, noFaults } from "./model/shared.ts";
 import { scenarios } from "./scenarios/index.ts";
 
-function checkFollower(options: FollowerModelOptions, runs: number): void {
+function checkFollower(options: FollowerModelOptions, runs: number, gradesMinorRules = false): void {
   checkNode<StreamMessage>((random, node) => new FollowerModel(work, random, node, options), {
     runs,
     steps: 40,
+    gradesMinorRules,
   });
 }
 
@@ -77,4 +78,9 @@ describe("The whole part", () => {
   });
 
   test("it keeps serving, and serves again after a long outage", () => checkFollowerLife(work));
+});
+
+describe("Costs and conventions", () => {
+  test("a follower that is stuck asks again every retryMs, whatever else arrives", () =>
+    checkFollower({ faultWeights: { ...noCrashes, outage: 5 }, hasSnapshots: false }, 15, true));
 });

@@ -88,13 +88,17 @@ function checkRepeatedRefusal(): void {
  * slow, every retry is lost, and that server finally answers twice.
  */
 function checkFirstReads(isSlow: boolean): void {
-  const options = { faultWeights: noFaults, hasWrites: false, hasMaxLag: false };
+  const options = {
+    faultWeights: noFaults,
+    hasWrites: false,
+    hasMaxLag: false,
+    gradesReadOrder: true,
+  } as const;
   // The default choices give the router two followers, which a random configuration may lack.
   for (const isRandom of [false, true]) {
     checkNodeRun<ReadRouterMessage, ReadRouterModel>(
       (random, node) => new ReadRouterModel(work, isRandom ? random : new Choices([]), node, options),
       (model, node) => {
-        node.gradesMinorRules = true;
         for (let i = 0; i < 4; i++) model.events.get.run();
         node.settle();
         if (isSlow) {
@@ -127,8 +131,7 @@ describe("Step 3: Monotonic reads", () => {
   });
 
   test("a read tries each server in turn, and is answered once, over an unreliable network", () => {
-    checkRouter({ faultWeights: noCrashes, hasWrites: false, hasMaxLag: false }, 20, true);
-    checkRepeatedRefusal();
+    checkRouter({ faultWeights: noCrashes, hasWrites: false, hasMaxLag: false, gradesReadOrder: true }, 20);
   });
 });
 
@@ -171,7 +174,8 @@ describe("The whole part", () => {
 });
 
 describe("Costs and conventions", () => {
-  test("a read tries the servers in order, with the lowest minLsn and no needless retries", () => {
+  test("a read tries the servers in order, with the lowest minLsn, and is retried every retryMs and no more", () => {
+    checkRepeatedRefusal();
     checkRouter({ faultWeights: noCrashes, hasWrites: true, hasMaxLag: true }, 15, true);
   });
 });

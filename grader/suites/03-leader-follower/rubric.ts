@@ -79,7 +79,6 @@ export default rubric({
       points: 14,
       effort: { minutes: 90, difficulty: "hard" },
       file: "failover.ts",
-      teaches: ["tidyManager"],
       order: [
         "FailoverManager.onMessage",
         "FailoverManager.#onEpochGranted",

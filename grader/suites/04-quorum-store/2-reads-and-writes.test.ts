@@ -1,7 +1,15 @@
 import { describe, test } from "vitest";
-import { assertThat, fuzz, maxBatchMs, runScenario, vary, varyNumber } from "#engine/testkit/index.ts";
+import {
+  assertThat,
+  checkSteadyStream,
+  fuzz,
+  maxBatchMs,
+  runScenario,
+  vary,
+  varyNumber,
+} from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
-import type { Exercise } from "#protocol/04-quorum-store";
+import type { Exercise, Message } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
 import {
   checkCounterCrashes,
@@ -85,6 +93,13 @@ describe("Step 1: The replica", () => {
   test("a replica keeps the newest row that it has acknowledged, even across crashes", () => {
     checkRowCrashes(exercise);
     checkReplica(exercise, { role: "replica", faults: "all" });
+    checkSteadyStream<Message>({
+      self: "n1",
+      from: "n2",
+      createNode: () => new Replica(baseConfig),
+      createRequest: (i) => ({ type: "ReplicaWrite", ...makeRow(vary("x"), i + 1, "n2", `v${i + 1}`) }),
+      anomaly: anomalies.missingAck.of("n2"),
+    });
   });
 });
 
@@ -263,20 +278,26 @@ describe("Step 5: Count replicas, not messages", () => {
 describe("Step 6: Retry", () => {
   test("an operation succeeds although the first requests of each phase are lost", () => {
     const x = vary("x");
-    const n6 = new ReplicaHarness(Replica, { ...baseConfig, timeoutMs: 4 * operationMs }, "n6");
+    const n6 = startNode(exercise);
     const id = n6.submit("Put", x, "v1");
-    n6.run([], retryMs + slackMs);
-    const readLossEndMs = n6.node.nowMs;
-    n6.run(["n2", "n3"], operationMs, "ReplicaRead");
-    const writeLossEndMs = n6.node.nowMs;
-    n6.run(["n2", "n3"], operationMs);
-    const type = n6.listSent("ReplicaWrite").length > 0 ? "ReplicaWrite" : "ReplicaRead";
-    const lossEndMs = type === "ReplicaRead" ? readLossEndMs : writeLossEndMs;
+    for (const type of ["ReplicaRead", "ReplicaWrite"] as const) {
+      n6.run([], retryMs + slackMs);
+      const lossEndMs = n6.node.nowMs;
+      const lostCounts = ["n2", "n3"].map((peer) => ({ peer, count: n6.listSent(type, peer).length }));
+      const isRetried = () => lostCounts.every(({ peer, count }) => n6.listSent(type, peer).length > count);
+      n6.awaitRetry(() => isRetried() || n6.findReply(id) !== undefined);
+      assertThat(
+        isRetried(),
+        (n6.findReply(id) ? anomalies.prematureTimeout : anomalies.missingRetry).of(x),
+        `the ${type}s of put ${x} = v1 were lost until ${lossEndMs} ms, after which n2 and n3 were ready to answer. ` +
+          `Expected n6 to retry and succeed, got ${formatReply(n6.findReply(id))}`,
+      );
+      n6.answer(["n2", "n3"], type);
+    }
     assertThat(
       n6.findReply(id)?.outcome === "ok",
-      (n6.findReply(id) ? anomalies.prematureTimeout : anomalies.missingRetry).of(x),
-      `the ${type}s of put ${x} = v1 were lost until ${lossEndMs} ms, after which n2 and n3 were ready to answer. ` +
-        `Expected n6 to retry every ${retryMs} ms and succeed, got ${formatReply(n6.findReply(id))}`,
+      anomalies.stalledOperation.of(x),
+      `n2 and n3 answered the retries of both phases of put ${x} = v1. Expected "ok", got ${formatReply(n6.findReply(id))}`,
     );
     checkRetries(exercise);
     checkRetriedRow(exercise);
@@ -375,6 +396,9 @@ describe("The whole part", () => {
 });
 
 describe("Costs and conventions", () => {
-  test("a coordinator retries only silent replicas, stops at the timeout, and sends no extra fields", () =>
-    checkReplica(exercise, { role: "coordinator", faults: "network", gradesMinorRules: true }, 25));
+  test("a coordinator retries every retryMs, only to silent replicas, stops at the timeout, and sends no extra fields", () => {
+    checkTimeouts(exercise, { gradesMinorRules: true });
+    checkReplicaRun(exercise, { gradesMinorRules: true }, (scripts) => scripts.repeatResponses());
+    checkReplica(exercise, { role: "coordinator", faults: "network", gradesMinorRules: true }, 25);
+  });
 });

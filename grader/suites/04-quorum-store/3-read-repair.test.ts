@@ -92,7 +92,6 @@ describe("Step 2: Repair the quorum", () => {
 describe("Step 3: Late responses", () => {
   test("a read repairs the stale replicas that it finds, even after replying", () => {
     checkLateRepairs(exercise);
-    checkRepairDeadline(exercise);
     checkNoRepairs(exercise, ["n1"]);
     checkReplica(exercise, { role: "coordinator", faults: "none", readRepair: 1 });
   });
@@ -127,6 +126,7 @@ describe("The whole part", () => {
 
 describe("Costs and conventions", () => {
   test("a read repairs only stale replicas, once each, and only before its timeout", () => {
+    checkRepairDeadline(exercise);
     checkReplica(
       exercise,
       { role: "coordinator", faults: "network", readRepair: 0.75, gradesMinorRules: true },

@@ -2,7 +2,8 @@ import { describe, test } from "vitest";
 import { assertThat, checkProperty, fuzz, maxBatchMs, runScenario, vary } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { operationMs, ReplicaHarness } from "./directed/replica-harness.ts";
+import { assertRetried, startNode } from "./directed/coordinator.ts";
+import { operationMs, patientTimeoutMs, ReplicaHarness } from "./directed/replica-harness.ts";
 import { checkLateRepair, checkPurgeCrashes, checkReplicaRun } from "./directed/runs.ts";
 import { drawResponses, findNewest, formatResponses } from "./model/inputs.ts";
 import { checkReplica } from "./model/replica.ts";
@@ -71,6 +72,12 @@ describe("Step 1: A delete is a write", () => {
 
 describe("Step 2: Reach every replica", () => {
   test("a delete writes a tombstone, and retries until every replica has it", () => {
+    const x = vary("x");
+    const n1 = startNode(exercise, {}, "n1");
+    n1.submit("Delete", x);
+    n1.run(["n2"], operationMs);
+    const situation = `n2 has acknowledged n1's ReplicaWrite for delete ${x}, but n3 hasn't, and needs it even after the reply`;
+    for (let i = 0; i < 8; i++) assertRetried(n1, ["n3"], "ReplicaWrite", x, situation);
     checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1 }, 20);
     checkReplicaRun(exercise, { deletes: 1 }, (scripts) => scripts.overlapDeletes());
   });
@@ -78,7 +85,7 @@ describe("Step 2: Reach every replica", () => {
   test("a purge waits for a replica that is slow to acknowledge the delete", () => {
     const x = vary("x");
     const timeoutMs = 3 * operationMs;
-    const n1 = new ReplicaHarness(Replica, { ...baseConfig, timeoutMs, graceMs: 2 * timeoutMs });
+    const n1 = startNode(exercise, { graceMs: 2 * patientTimeoutMs }, "n1");
     n1.submit("Delete", x);
     n1.run(["n2"], operationMs);
     // The network duplicates n2's ack.
@@ -90,7 +97,10 @@ describe("Step 2: Reach every replica", () => {
       anomalies.prematurePurge.citing({ type: "PurgeTombstone", mark: "too early" }).of(x, "n3"),
       `n1 sent PurgeTombstone for ${x}, but n3 hasn't acknowledged that tombstone, and may still have the value`,
     );
+    const writeCount = n1.listSent("ReplicaWrite", "n3").length;
+    n1.awaitRetry(() => n1.listSent("ReplicaWrite", "n3").length > writeCount);
     n1.run(["n2", "n3"], 2 * operationMs);
+    n1.awaitRetry(() => ["n2", "n3"].every((peer) => n1.listSent("PurgeTombstone", peer).length > 0));
     const missed = ["n2", "n3"].find((peer) => n1.listSent("PurgeTombstone", peer).length === 0);
     assertThat(
       missed === undefined,

@@ -31,7 +31,6 @@ export default rubric({
       stepFiles: { "1": ["replica.ts", "storage.ts"] },
       ignoredSettings: ["readRepair", "graceMs", ...handoffSettings, "antiEntropyMs", "writeBack"],
       also: ["storage.ts"],
-      teaches: ["noNeedlessMessages"],
       order: [
         "storeIfNewer",
         "Replica.#onReplicaRead",

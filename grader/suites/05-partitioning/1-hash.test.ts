@@ -30,7 +30,8 @@ function drawKey(random: Choices): string {
 
 function assertFewCollisions(family: string, keys: readonly string[], hashes: readonly number[]): void {
   const different = new Set(hashes).size;
-  if (different >= keys.length - 1) return;
+  // A uniform hash gives 5,000 keys two collisions once in 240,000 times, and three once in 250 million.
+  if (different >= keys.length - 2) return;
   const second = hashes.findIndex((hash, i) => hashes.indexOf(hash) < i);
   const pair = [hashes.indexOf(hashes[second] as number), second].map((i) => formatKey(keys[i] ?? ""));
   fail(

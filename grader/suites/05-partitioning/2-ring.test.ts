@@ -126,41 +126,55 @@ describe("Step 1: The ring", () => {
     checkLookupCost({ virtualNodes: 1, nodeCount: 2 }, { virtualNodes: 1, nodeCount: 512 }));
 });
 
+/**
+ * Up to one correct ring in a thousand has a node that is four standard deviations from its share. So unless a node is eight
+ * away, the test tries two more rings, whose IDs are like these, and accuses only if they are skewed too.
+ */
+function checkBalance(nodes: readonly NodeId[], virtualNodes: number): void {
+  const { node, count, ratio, deviations } = findWorstShare(nodes, virtualNodes, "");
+  const isSkewed = (prefix: string) => findWorstShare(nodes, virtualNodes, prefix).deviations > 4;
+  assertThat(
+    deviations <= 4 || (deviations <= 8 && !["a", "b"].every(isSkewed)),
+    anomalies.skew.of(node),
+    `on a ring of ${nodes.length} nodes with ${virtualNodes} tokens each, ${node} owns ${count} ` +
+      `of ${sampledKeyCount} keys, which is ${ratio.toFixed(2)} times its fair share. ` +
+      `Expected 1 ± ${(4 / Math.sqrt(virtualNodes)).toFixed(2)}, ` +
+      "which needs every token at a position of its own, scattered over the whole ring",
+  );
+}
+
+const sampledKeyCount = 10_000;
+
+/** Returns the node that is furthest from its fair share of a sample of keys, on a ring whose IDs all get a prefix. */
+function findWorstShare(plainIds: readonly NodeId[], virtualNodes: number, prefix: string) {
+  const nodes = plainIds.map((id) => prefix + id);
+  const keyPrefix = vary(`${prefix}key-`);
+  const ring = buildRing(virtualNodes, nodes);
+  const counts = new Map<NodeId | null, number>(nodes.map((node) => [node, 0]));
+  for (let start = 0; start < sampledKeyCount; start += 50) {
+    // Each batch gets a fresh step budget, so that a slow ring fails only the test of lookup cost.
+    resetStepBudget();
+    if (start % 1_000 === 0)
+      reportProgress(`${start} keys were looked up with ${virtualNodes} tokens per node`);
+    const keys = Array.from({ length: 50 }, (_, i) => `${keyPrefix}${start + i}`);
+    for (const owner of callEach(ring.owner, keys, ring)) counts.set(owner, (counts.get(owner) ?? 0) + 1);
+  }
+  // The keys are only a sample, so their error adds to that of the tokens.
+  const deviation = Math.sqrt(1 / virtualNodes + nodes.length / sampledKeyCount);
+  const shares = [...counts].map(([node, count]) => {
+    const ratio = (count * nodes.length) / sampledKeyCount;
+    return { node: node ?? undefined, count, ratio, deviations: Math.abs(ratio - 1) / deviation };
+  });
+  return shares.reduce((worst, share) => (share.deviations > worst.deviations ? share : worst));
+}
+
 describe("Step 2: Virtual nodes", () => {
   test("every node owns 1 ± 4/√V times its fair share", () => {
-    const prefix = vary("key-");
-    const keys = Array.from({ length: 10_000 }, (_, i) => `${prefix}${i}`);
-    for (const [nodes, virtualNodes] of [
-      [makeNodeIds(2), 2_000],
-      // This many tokens need all 32 bits, because of several at one position, only one owns any keys.
-      [makeNodeIds(4), 10_000],
-      [makeNodeIds(10, "cache-eu-west-"), 128],
-      [makeNodeIds(5, "10.0.0."), 400],
-    ] as const) {
-      const ring = buildRing(virtualNodes, nodes);
-      const counts = new Map<NodeId | null, number>(nodes.map((node) => [node, 0]));
-      for (let start = 0; start < keys.length; start += 50) {
-        // Each batch gets a fresh step budget, so that a slow ring fails only the test of lookup cost.
-        resetStepBudget();
-        if (start % 1_000 === 0)
-          reportProgress(`${start} keys were looked up with ${virtualNodes} tokens per node`);
-        for (const owner of callEach(ring.owner, keys.slice(start, start + 50), ring))
-          counts.set(owner, (counts.get(owner) ?? 0) + 1);
-      }
-      const ideal = keys.length / nodes.length;
-      // The keys are only a sample, so allow four standard deviations of the combined error.
-      const tolerance = 4 * Math.sqrt(1 / virtualNodes + nodes.length / keys.length);
-      for (const [node, count] of counts) {
-        assertThat(
-          Math.abs(count / ideal - 1) <= tolerance,
-          anomalies.skew.of(node ?? undefined),
-          `on a ring of ${nodes.length} nodes with ${virtualNodes} tokens each, ${node} owns ${count} ` +
-            `of ${keys.length} keys, which is ${(count / ideal).toFixed(2)} times its fair share. ` +
-            `Expected 1 ± ${(4 / Math.sqrt(virtualNodes)).toFixed(2)}, ` +
-            "which needs every token at a position of its own, scattered over the whole ring",
-        );
-      }
-    }
+    checkBalance(makeNodeIds(2), 2_000);
+    // This many tokens need all 32 bits, because of several at one position, only one owns any keys.
+    checkBalance(makeNodeIds(4), 10_000);
+    checkBalance(makeNodeIds(10, "cache-eu-west-"), 128);
+    checkBalance(makeNodeIds(5, "10.0.0."), 400);
   });
 
   test("with many tokens per node, rings still agree, and keys still move only when they must", () => {

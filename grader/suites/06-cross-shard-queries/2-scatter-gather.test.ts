@@ -1,10 +1,12 @@
 import { describe, test } from "vitest";
 import {
   assertEqual,
+  assertThat,
   checkNode,
   checkProperty,
   createMany,
   fuzz,
+  getGraceMs,
   LargeRun,
   largeCount,
   vary,
@@ -34,6 +36,43 @@ function checkSilentShard(gradesMinorRules = false): void {
     (random, node) => new RouterModel(exercise, random, node, { hasSilentShard: true, prunedChance: 0 }),
     { runs: 10, steps: 0, gradesMinorRules },
   );
+}
+
+/** Leaves a Select unanswered for many retries. At first, other queries keep starting and finishing. */
+function checkRetries(): void {
+  const retryMs = 50;
+  const table = { name: vary("orders"), shardKey: "id" };
+  const r1 = new LargeRun<RouterMessage>({
+    self: "r1",
+    peers: ["s1", "s2"],
+    createNode: () => new exercise.Router({ table, retryMs, deadlineMs: 50 * getGraceMs(retryMs) }),
+    respond: (shard, { seq }) => (shard === "s2" ? { type: "Rows", seq, rows: [] } : undefined),
+  });
+  const submit = (seq: number, shard: string) =>
+    r1.deliver(app, {
+      type: "QueryRequest",
+      seq,
+      query: { from: table.name, columns: ["id"] },
+      shards: [shard],
+    });
+  const countSelects = () => r1.network.delivered.filter(({ to }) => to === "s1").length;
+  submit(1, "s1");
+  r1.runHealthy(retryMs / 2);
+  for (let attempt = 1; attempt <= 30; attempt++) {
+    const count = countSelects();
+    const startMs = r1.nowMs;
+    const isRetried = () => countSelects() > count;
+    for (let seq = 2; attempt === 1 && seq < 200 && !isRetried(); seq++) {
+      submit(seq, "s2");
+      r1.runHealthy(retryMs / 2);
+    }
+    assertThat(
+      attempt === 1 ? isRetried() : r1.runHealthy(getGraceMs(retryMs), isRetried),
+      anomalies.missingSelect.of(1, "s1"),
+      `s1 hasn't replied to attempt ${attempt} at query 1${attempt === 1 ? ", while other queries came and went" : ""}. ` +
+        `Expected another Select after retryMs (${retryMs} ms), but r1 sent none in ${r1.nowMs - startMs} ms`,
+    );
+  }
 }
 
 function checkResults(features: QueryFeatures, runs: number): void {
@@ -96,6 +135,7 @@ describe("Step 3: A router without partial results", () => {
     }));
 
   test("the router retries silent shards, and fails a query at its deadline", () => {
+    checkRetries();
     checkNode<RouterMessage>(
       (random, node) => new RouterModel(exercise, random, node, { maxPage: 4, faults: true }),
       { runs: 70 },
@@ -110,7 +150,8 @@ describe("Step 3: A router without partial results", () => {
     const r1 = new LargeRun<RouterMessage>({
       self: "r1",
       peers: shards,
-      createNode: () => new exercise.Router({ table, retryMs, deadlineMs: 2 * largeCount * retryMs }),
+      createNode: () =>
+        new exercise.Router({ table, retryMs, deadlineMs: 2 * largeCount * retryMs + getGraceMs(retryMs) }),
       respond: (shard, message) => ({
         type: "Rows",
         seq: message.seq,
@@ -123,6 +164,7 @@ describe("Step 3: A router without partial results", () => {
       for (const seq of seqs) r1.deliver(app, { type: "QueryRequest", seq, query, shards: listed });
       r1.runOutage(roundCount * retryMs + 20);
       r1.network.inFlight.length = 0;
+      r1.runHealthy(getGraceMs(retryMs), () => r1.results.length >= seqs.length);
       r1.runHealthy(3 * retryMs);
       const situation =
         `r1 received ${pluralize(seqs.length, "request")} for ${pluralize(shardCount, "shard")}. ` +

@@ -15,8 +15,13 @@ describe("Step 1: Version vectors and gossip", () => {
       steps: 12,
     }));
 
-  test("replicas converge although gossip is lost, duplicated and reordered", () =>
-    checkModel((random, trace) => new ApRegisterModel(work, random, trace, "network"), { runs: 40 }));
+  test("replicas converge although gossip is lost, duplicated and reordered", () => {
+    checkModel((random, trace) => new ApRegisterModel(work, random, trace, "none").addSteadyUpdates(), {
+      runs: 1,
+      steps: 0,
+    });
+    checkModel((random, trace) => new ApRegisterModel(work, random, trace, "network"), { runs: 40 });
+  });
 
   test("replicas converge however long a partition has lasted", () =>
     checkModel((random, trace) => new ApRegisterModel(work, random, trace, "none").addLongPartition(), {
@@ -52,4 +57,11 @@ describe("The whole part", () => {
     checkCrashesAfterGossip(work);
     await fuzz(scenarios.apFuzz, work, { minCompleted: 3 });
   });
+});
+
+describe("Costs and conventions", () => {
+  test("a replica gossips every retryMs, busy or idle", () =>
+    checkModel((random, trace) => new ApRegisterModel(work, random, trace, "network").gradePace(), {
+      runs: 15,
+    }));
 });

@@ -220,7 +220,7 @@ describe("Step 5: Get and Put", () => {
 });
 
 describe("Step 6: Gossip", () => {
-  test("a replica merges gossip, and sends every key to every peer in every period", () => {
+  test("a replica merges gossip, and keeps sending every key to every peer", () => {
     checkNodeRun<StoreMessage, StoreModel>(
       (random, node) => new StoreModel(work, random, node, { hasPeers: true }),
       (model) => model.putSimilarKeys(),
@@ -253,4 +253,12 @@ describe("The whole part", () => {
     checkStoreCrashes(work);
     await fuzz(scenarios.store, work, { minCompleted: 6, runs: 140 });
   });
+});
+
+describe("Costs and conventions", () => {
+  test("a replica gossips in every period", () =>
+    checkNode<StoreMessage>(
+      (random, node) => new StoreModel(work, random, node, { hasPeers: true, hasCrashes: true }),
+      { runs: 10, gradesMinorRules: true },
+    ));
 });

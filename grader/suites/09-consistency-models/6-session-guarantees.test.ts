@@ -1,10 +1,12 @@
 import { describe, test } from "vitest";
 import {
   assertThat,
+  awaitPace,
   checkIdsAfterEarlyCrash,
   checkNode,
   checkProperty,
   fuzz,
+  getGraceMs,
   maxBatchMs,
   RestartableHarness,
   runScenario,
@@ -39,6 +41,36 @@ describe("Step 1: The other three guarantees", () => {
 });
 
 describe("Step 2: Retries and deadlines", () => {
+  test("an unanswered request is retried until its deadline, whatever else happens", () => {
+    const config = { ...createConfig(guarantees), deadlineMs: 20 * getGraceMs(100) };
+    for (const type of ["Read", "Write"] as const) {
+      const g1 = startGateway(work, config, "g1");
+      const request = { id: 1, key: vary("x"), token: null };
+      const { opId } = sendRequest(
+        g1,
+        type === "Read" ? { type, ...request } : { type, ...request, value: "v" },
+      ).message;
+      for (let count = 1, id = 2; count <= 12; count++) {
+        g1.clearSent();
+        g1.clockErrorMs -= count === 6 ? 3_600_000 : 0;
+        const startMs = g1.nowMs;
+        const isRetried = () =>
+          g1.sent.some(({ message }) => "key" in message && message.key === request.key);
+        // Other requests come for a while, and must not postpone the retry.
+        for (let i = 0; i < 100 && count === 1 && !isRetried(); i++) {
+          g1.receive(app, { type: "Read", id: id++, key: vary("y"), token: null });
+          g1.advance(config.retryMs / 2);
+        }
+        assertThat(
+          isRetried() || (count > 1 && awaitPace(g1, config.retryMs, isRetried)),
+          anomalies.missingRetry.citing({ opId }).of(request.key),
+          `no replica answered attempt ${count} at a ${type} of ${request.key}. ` +
+            `Expected another after ${config.retryMs} ms, got none in ${g1.nowMs - startMs} ms`,
+        );
+      }
+    }
+  });
+
   test("concurrent sessions have independent tokens, retries and deadlines", () =>
     checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, false), {
       runs: 80,
@@ -158,7 +190,7 @@ describe("Costs and conventions", () => {
     checkTokenSize(work, guarantees);
   });
 
-  test("a request waits for nothing else, and ends in the agreed way", () =>
+  test("a request waits for nothing else, is retried every retryMs, and ends in the agreed way", () =>
     checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, false), {
       runs: 30,
       steps: 50,

@@ -1,5 +1,5 @@
 import { describe, test } from "vitest";
-import { assertEqual, vary } from "#engine/testkit/index.ts";
+import { assertEqual, checkSteadyStream, createMany, vary } from "#engine/testkit/index.ts";
 import type { Action, ParticipantMessage } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
 import { checkParticipantNames } from "./directed/hostile-names.ts";
@@ -160,7 +160,22 @@ describe("The whole part", () => {
 
   test("any string works as an account's name or a transaction's ID", () => checkParticipantNames(work));
 
-  test("it keeps serving, and serves again after a long outage", () => checkParticipantLife(work));
+  test("it keeps serving, and serves again after a long outage", () => {
+    const accounts = Object.fromEntries(createMany((i) => [`a${i}`, 100]));
+    checkSteadyStream<ParticipantMessage>({
+      self: "p1",
+      from: "c",
+      createNode: () => new work.Participant({ accounts, retryMs: 60_000, cooperativeTermination: false }),
+      createRequest: (i) => ({
+        type: "Prepare",
+        id: `c-${i}`,
+        work: [deposit(`a${i}`, "r")],
+        participants: ["p1"],
+      }),
+      anomaly: anomalies.missingVote.of("c-0"),
+    });
+    checkParticipantLife(work);
+  });
 });
 
 describe("Costs and conventions", () => {

@@ -5,6 +5,7 @@ import {
   checkAborts,
   checkAcksEndCommits,
   checkClockJump,
+  checkCommitPace,
   checkCommitPoint,
   checkLateMessages,
   checkLongOutage,
@@ -53,7 +54,6 @@ describe("Step 4: Retransmit", () => {
     checkLongOutage(work);
     checkUnanimity(work, { hasAcks: true });
     checkManyTransactions(work, false, "network");
-    checkAcksEndCommits(work);
     checkOldCommit(work);
   });
 });
@@ -164,7 +164,9 @@ describe("The whole part", () => {
 });
 
 describe("Costs and conventions", () => {
-  test("the coordinator sends no more messages than it needs", () => {
+  test("the coordinator retransmits every retryMs, and sends no more messages than it needs", () => {
+    checkCommitPace(work);
+    checkAcksEndCommits(work);
     checkCoordinator(work, { faults: "network", hasInquiries: false, gradesMinorRules: true }, 20);
     const c = new CoordinatorHarness(work);
     assertEqual(

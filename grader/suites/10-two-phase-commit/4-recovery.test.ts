@@ -20,7 +20,7 @@ function checkRestart(accountCount: number): void {
 }
 
 describe("Step 1: Ask the coordinator", () => {
-  test("an in-doubt participant inquires every retryMs, for as long as it takes", () => {
+  test("an in-doubt participant keeps inquiring, for as long as it takes", () => {
     checkParticipant(work, { faults: "network", asks: "coordinator", retryMs: 200 }, 1, (p1, _, node) => {
       p1.prepare(p1.create([{ op: "read", account: p1.accounts[0] as string }]));
       node.runOutage(1200 * p1.config.retryMs);
@@ -79,9 +79,10 @@ describe("The whole part", () => {
 });
 
 describe("Costs and conventions", () => {
-  test("a participant inquires only while it is in doubt, and only once per retryMs", () => {
-    checkParticipant(work, { faults: "network", asks: "coordinator", gradesMinorRules: true }, 20);
-    checkParticipant(work, { faults: "network", asks: "coordinator" }, 1, (p1, _, node) => {
+  test("a participant inquires only while it is in doubt, and does so once per retryMs", () => {
+    checkParticipant(work, { faults: "crashes", asks: "coordinator", gradesMinorRules: true }, 20);
+    const options = { faults: "network", asks: "coordinator", gradesMinorRules: true } as const;
+    checkParticipant(work, options, 1, (p1, _, node) => {
       const { retryMs } = p1.config;
       p1.prepare(p1.create([{ op: "read", account: p1.accounts[0] as string }]));
       node.advance(20 * retryMs);

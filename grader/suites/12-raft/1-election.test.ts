@@ -2,6 +2,7 @@ import { describe, test } from "vitest";
 import {
   assertEqual,
   assertThat,
+  awaitPace,
   checkDirectedRuns,
   checkProperty,
   fuzz,
@@ -17,11 +18,14 @@ import { checkClusterSizes } from "./directed/leader.ts";
 import { checkElectionLife } from "./directed/long-life.ts";
 import { changeRoles, checkServerRun, collectVotes } from "./directed/server.ts";
 import { checkEventPairs, checkEvents } from "./directed/sweep.ts";
+import { drawTimeouts, timeoutOptions } from "./directed/timeouts.ts";
 import { voterPairSweep, voterSweep } from "./directed/voter.ts";
 import { checkServer } from "./model/server.ts";
 import { fiveMembers, self, threeMembers } from "./model/setup.ts";
 import { anomalies } from "./rules.ts";
 import { scenarios } from "./scenarios/index.ts";
+
+const threeServers = { through: "election", config: { members: threeMembers } } as const;
 
 function checkQuorum(votes: readonly string[], members: readonly string[]): void {
   const missing = new Set(members);
@@ -131,41 +135,7 @@ describe("Step 4: Become a candidate", () => {
 
 describe("Step 5: Split votes and randomized timeouts", () => {
   test("the election timeout is randomized on every reset (§5.2)", () =>
-    checkServerRun(
-      work,
-      { through: "election", config: { members: threeMembers } },
-      2,
-      ({ actions, contract, state }) => {
-        const { node, config } = state;
-        const measure = (hasLeader: boolean) => {
-          const heartbeat = { prevLogIndex: 0, prevLogTerm: 0, entries: [], leaderCommit: 0 };
-          if (hasLeader)
-            node.deliver(state.setup.getId("n3"), {
-              type: "AppendEntries",
-              term: state.sentTerm + 1,
-              ...heartbeat,
-            });
-          const startMs = node.nowMs;
-          const term = state.maxTerm;
-          while ((contract.candidate.election?.term ?? 0) <= term) actions.timeOut();
-          return node.nowMs - startMs;
-        };
-        // Some of the first timeout has passed already, so it would be reported as shorter than it was.
-        measure(false);
-        for (const role of ["candidate", "follower"]) {
-          const timeouts = Array.from({ length: 30 }, () => measure(role === "follower"));
-          const min = Math.min(...timeouts);
-          const max = Math.max(...timeouts);
-          assertThat(
-            2 * (max - min) > config.electionMaxMs - config.electionMinMs && new Set(timeouts).size > 4,
-            anomalies.fixedTimeout.of("n1"),
-            `as a ${role}, n1 started elections after ${timeouts.slice(0, 6).join(", ")}, … ms. ` +
-              `Expected a fresh value from ${config.electionMinMs} to ${config.electionMaxMs} ms each time, ` +
-              `but 30 timeouts ranged only from ${min} to ${max} ms, which causes split votes`,
-          );
-        }
-      },
-    ));
+    checkServerRun(work, timeoutOptions, 1, drawTimeouts));
 });
 
 describe("Step 6: Count the votes", () => {
@@ -184,20 +154,21 @@ describe("Step 6: Count the votes", () => {
 });
 
 describe("Step 7: Heartbeats", () => {
-  test("a leader sends every other member a heartbeat every heartbeatMs (§5.2)", () =>
-    checkElectionRun(work, (model) => elections.leadFor(model, 2.5 * model.state.config.heartbeatMs)));
+  test("a leader sends every other member heartbeats, often enough to prevent an election (§5.2)", () =>
+    checkElectionRun(work, (model) => elections.leadFor(model, model.state.config.electionMinMs)));
 
-  test("a leader stays in office for as long as it sees no higher term (§5.2)", () => {
+  test("a leader stays in office while a majority answers it, and never gives up on the others (§5.2)", () => {
     checkElectionRun(work, (model) => elections.leadFor(model, 2 * model.state.config.electionMaxMs));
-    checkServerRun(
-      work,
-      { through: "election", config: { members: threeMembers } },
-      1,
-      ({ actions, state }) => {
-        actions.becomeLeader();
-        state.node.runOutage(largeCount * state.config.heartbeatMs);
-      },
-    );
+    checkServerRun(work, threeServers, 1, ({ actions, state }) => {
+      const { node, config, setup } = state;
+      actions.becomeLeader();
+      const { inFlight } = node.network;
+      const loseRequestsToN3 = () => {
+        while (inFlight[0]?.to === setup.getId("n3")) inFlight.shift();
+        return false;
+      };
+      node.runHealthy(largeCount * config.heartbeatMs, loseRequestsToN3);
+    });
   });
 });
 
@@ -206,6 +177,19 @@ describe("Step 8: Step down", () => {
     checkElectionRun(work, (model) => elections.deposeLeader(model, "request"));
     checkElectionRun(work, (model) => elections.deposeLeader(model, "reply"));
   });
+
+  test("a leader that nobody answers either keeps sending heartbeats, or steps down and starts elections (§5.2)", () =>
+    checkServerRun(work, threeServers, 1, ({ actions, state: { node, config } }) => {
+      actions.becomeLeader();
+      node.runOutage(150 * config.heartbeatMs);
+      const { lastSendMs } = node;
+      assertThat(
+        awaitPace(node, config.heartbeatMs, () => node.lastSendMs > lastSendMs),
+        anomalies.missedHeartbeat.of(self),
+        `${self} won an election, and then nobody answered it. Expected heartbeats, or else a new election, ` +
+          `but it has sent nothing since ${lastSendMs} ms`,
+      );
+    }));
 
   test("a higher term alone doesn't postpone a candidate's next election (§5.2)", () => {
     // With so narrow a range, a timer that was reset is late whichever timeout it draws.
@@ -251,6 +235,6 @@ describe("The whole part", () => {
 });
 
 describe("Costs and conventions", () => {
-  test("a new leader announces itself once, and sends its first heartbeats right away (§5.2)", () =>
+  test("a new leader announces itself once, and sends heartbeats right away and then every heartbeatMs (§5.2)", () =>
     checkServer(work, { through: "election", role: "leader", gradesMinorRules: true }, 15));
 });

@@ -14,7 +14,12 @@ import {
   reelectedLeaderSweep,
 } from "./directed/leader.ts";
 import { checkReplicationLife } from "./directed/long-life.ts";
-import { followLongLog, inheritLongLog, leadThroughLongOutage } from "./directed/long-logs.ts";
+import {
+  followLongLog,
+  inheritLongLog,
+  leadThroughLongOutage,
+  repairLongDivergence,
+} from "./directed/long-logs.ts";
 import {
   changeRoles,
   checkServerRun,
@@ -42,6 +47,9 @@ function checkMajorityIndex(indexes: readonly number[]): void {
     `majorityIndex(${formatValue(indexes)})`,
   );
 }
+
+const proposalRuns = [basics.proposeWhenIdle, basics.proposeFirstEntry, basics.proposeTwice];
+const lateReplyRuns = [basics.repeatOldReplies, basics.rejectInStaleTerm];
 
 describe("Step 1: Append entries", () => {
   test("a follower stores and acknowledges the entries that arrive in order (§5.3)", () =>
@@ -98,15 +106,8 @@ describe("Step 6: Propose", () => {
   test("a leader appends each command, and any other server refuses it (§5.3)", () =>
     checkBasicRuns(work, "replication", [basics.proposeInEachRole]));
 
-  test("a leader sends each new entry promptly, and again if it is lost (§5.3)", () =>
-    checkBasicRuns(
-      work,
-      "replication",
-      [basics.proposeWhenIdle, basics.proposeFirstEntry, basics.proposeTwice],
-      {
-        gradesFlowControl: true,
-      },
-    ));
+  test("a leader sends each new entry, and again if it is lost (§5.3)", () =>
+    checkBasicRuns(work, "replication", proposalRuns));
 });
 
 describe("Step 7: Repair the followers' logs", () => {
@@ -118,10 +119,8 @@ describe("Step 7: Repair the followers' logs", () => {
       basics.rejectAfterDeposal,
     ]));
 
-  test("a leader retries a rejection at once, and no late reply sets it back (§5.3)", () =>
-    checkBasicRuns(work, "replication", [basics.repeatOldReplies, basics.rejectInStaleTerm], {
-      gradesFlowControl: true,
-    }));
+  test("no late reply keeps a leader from repairing a log (§5.3)", () =>
+    checkBasicRuns(work, "replication", lateReplyRuns));
 });
 
 describe("Step 8: Commit on a majority", () => {
@@ -223,12 +222,13 @@ describe("The whole part", () => {
 
 describe("Costs and conventions", () => {
   test("a leader sends promptly and only what is missing, and a follower's replies are precise (§5.3)", () => {
+    const runs = [...proposalRuns, ...lateReplyRuns, basics.proposeAfterReelection, repairLongDivergence];
+    checkBasicRuns(work, "replication", runs, { gradesFlowControl: true });
     const options = { through: "replication", gradesMinorRules: true } as const;
     checkServer(work, { ...options, role: "leader" }, 30);
     checkServer(work, { ...options, role: "follower" }, 15);
     checkServerRun(work, options, 15, (model) => overwriteEntries(model, "entries"));
     checkServerRun(work, { ...options, config: { members: threeMembers } }, 1, repeatObsoleteReplies);
-    checkBasicRuns(work, "replication", [basics.proposeAfterReelection], { gradesFlowControl: true });
   });
 
   test("replicating a command stays within the message and byte budgets", () => {

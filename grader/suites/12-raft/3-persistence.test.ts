@@ -1,5 +1,6 @@
 import { describe, test } from "vitest";
-import { fuzz, modelCheck, runScenario } from "#engine/testkit/index.ts";
+import { checkSteadyStream, fuzz, modelCheck, runScenario } from "#engine/testkit/index.ts";
+import type { RaftMessage } from "#protocol/12-raft";
 import * as work from "#work/12-raft";
 import { repeatEntries, repeatHeartbeat } from "./directed/basics.ts";
 import { followerCrashSweep } from "./directed/follower.ts";
@@ -16,6 +17,8 @@ import {
 } from "./directed/voter.ts";
 import { checkServer } from "./model/server.ts";
 import { threeMembers } from "./model/setup.ts";
+import { anomalies } from "./rules.ts";
+import { config } from "./scenarios/config.ts";
 import { explorations, scenarios } from "./scenarios/index.ts";
 
 describe("Step 1: Persist the vote", () => {
@@ -57,8 +60,23 @@ describe("The whole part", () => {
   test("in every role, a server persists its term and its vote before it reveals them (Figure 2, persistent state)", () =>
     checkServerRun(work, { through: "persistence" }, 60, changeRoles));
 
-  test("a follower's term, vote and acknowledged entries survive any crash (Figure 2, persistent state)", () =>
-    checkServer(work, { through: "persistence", role: "follower" }, 30));
+  test("a follower's term, vote and acknowledged entries survive any crash (Figure 2, persistent state)", () => {
+    checkServer(work, { through: "persistence", role: "follower" }, 30);
+    checkSteadyStream<RaftMessage>({
+      self: "n1",
+      from: "n2",
+      createNode: () => new work.Raft({ ...config, members: ["n1", "n2"] }),
+      createRequest: (i) => ({
+        type: "AppendEntries",
+        term: 1,
+        prevLogIndex: i,
+        prevLogTerm: Math.min(i, 1),
+        entries: [{ type: "Command", term: 1, command: i }],
+        leaderCommit: 0,
+      }),
+      anomaly: anomalies.missingReply.of("n1", "n2"),
+    });
+  });
 
   test("a candidate or leader restarts as a follower, and has committed only durable entries (thesis §10.2.1)", () =>
     checkServer(work, { through: "persistence" }, 30));

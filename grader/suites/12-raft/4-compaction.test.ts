@@ -76,7 +76,7 @@ describe("Step 5: Send the snapshot", () => {
       leaveBehind(model);
       model.actions.catchUp();
     });
-    checkBasicRuns(work, "compaction", [basics.rejectAtSnapshotEnd], { gradesFlowControl: true });
+    checkBasicRuns(work, "compaction", [basics.rejectAtSnapshotEnd]);
   });
 
   test("a late reply counts only for what it acknowledges, even if the leader has compacted since (§7)", () =>
@@ -152,6 +152,7 @@ describe("The whole part", () => {
 
 describe("Costs and conventions", () => {
   test("a snapshot is sent, stored and restored only when it is needed (§7)", () => {
+    checkBasicRuns(work, "compaction", [basics.rejectAtSnapshotEnd], { gradesFlowControl: true });
     const options = { through: "compaction", withoutCrashes: true, gradesMinorRules: true } as const;
     checkServer(work, { ...options, role: "follower", checksDiskUse: true }, 20);
     checkServer(work, { ...options, role: "leader" }, 15);

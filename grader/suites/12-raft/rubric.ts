@@ -45,7 +45,6 @@ export default rubric({
       ignoredSettings: ["maxEntries", "preVote"],
       sentBeforeSync,
       spreads: true,
-      teaches: ["flowControl"],
       order: ["onAppendEntries", "onPropose", "onAppendEntriesReply", "majorityIndex"],
     },
     {
@@ -81,7 +80,6 @@ export default rubric({
       ignoredSettings: ["maxEntries", "preVote"],
       sentBeforeSync,
       spreads: true,
-      teaches: ["flowControl"],
     },
     {
       part: "12.5",
@@ -111,7 +109,6 @@ export default rubric({
       ignoredSettings: ["preVote"],
       sentBeforeSync,
       spreads: true,
-      teaches: ["flowControl"],
     },
     {
       part: "12.7",

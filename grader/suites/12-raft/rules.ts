@@ -148,7 +148,7 @@ export const { rules, anomalies } = defineRules({
       deniedVote:
         "a server must vote for an up-to-date candidate, unless it has voted for another in the same term",
       missingReply: "a server must answer a request, even if it refuses it",
-      missedHeartbeat: "a leader must send each member a request at least every heartbeatMs",
+      missedHeartbeat: "a leader must keep sending each member requests, often enough to prevent an election",
       needlessRejection: "a follower must accept a request from the current leader that matches its log",
       stalledReplication: "a leader must keep sending each member the entries that it is missing",
       unreportedCommit: "a server must apply each command once it knows that it is committed",

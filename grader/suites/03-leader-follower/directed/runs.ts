@@ -81,7 +81,7 @@ export function checkFencing(work: Exercise): void {
 
 /** Has each pair form the quorum, and repeats the Promoted once the manager has announced a leader. */
 export function checkFirstFailover(work: Exercise): void {
-  forEachQuorum(work, true, (model) => {
+  forEachQuorum(work, false, (model) => {
     model.completeFailover(["n3"]);
     model.repeatAndWait("Promoted");
   });

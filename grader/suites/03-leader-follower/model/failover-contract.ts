@@ -115,7 +115,7 @@ export class FailoverContract {
     const { phase, staleCount } = step;
     this.#resumable.add("requestEpoch");
     if (phase !== "idle" && phase !== "follow" && phase !== "restart" && !step.yielded) return;
-    this.#node.expectWithin(
+    this.#node.expectAtPace(
       phase === "restart" ? this.#config.retryMs : 0,
       () => step.isOver || step.mayHaveStartedOver || step.staleCount > staleCount,
       anomalies.ignoredRequest,

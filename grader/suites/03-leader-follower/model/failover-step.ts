@@ -41,12 +41,11 @@ export class PhaseStep {
     describe: () => string,
     isMet: () => boolean = () => false,
   ): void {
-    this.#node.expectWithin(
-      withinMs,
-      () => this.isOver || this.mayHaveStartedOver || this.staleCount > 0 || isMet(),
-      anomaly,
-      describe,
-    );
+    this.#node.expectWithin(withinMs, () => this.#hasLapsed || isMet(), anomaly, describe);
+  }
+
+  get #hasLapsed(): boolean {
+    return this.isOver || this.mayHaveStartedOver || this.staleCount > 0;
   }
 
   recordRequest(to: NodeId): void {
@@ -57,14 +56,14 @@ export class PhaseStep {
   expectRequest(to: NodeId, request: string, withinMs: number, isAnswered: () => boolean): void {
     const count = this.#sendCounts.get(to);
     const anomaly = this.phase === "follow" ? anomalies.strandedServer : anomalies.stalledFailover;
-    this.expect(
+    this.#node.expectAtPace(
       withinMs,
+      () => this.#hasLapsed || this.#sendCounts.get(to) !== count || isAnswered(),
       anomaly.of(to),
       () =>
         count === undefined
           ? `m is in the ${this.phase} phase. Expected it to send ${request} to ${to}, but it didn't`
           : `${to} hasn't answered ${request} for ${withinMs} ms. Expected a retransmission, got none`,
-      () => this.#sendCounts.get(to) !== count || isAnswered(),
     );
   }
 }

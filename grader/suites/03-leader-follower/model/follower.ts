@@ -56,9 +56,12 @@ export class FollowerModel
   readonly peers = [...leaders, ...clients];
   readonly timeScaleMs: number;
   readonly faultWeights: FaultWeights;
+  readonly busyEvents = ["read", "shipOldEntries"];
   readonly events = {
     append: { weight: 4, run: () => this.#append() },
     shipAnyEntries: { weight: 3, run: () => this.#shipAnyEntries() },
+    // This is rare in a mix, but a steady stream of it must not put off a retry.
+    shipOldEntries: { weight: 0.01, run: () => this.#shipOldEntries() },
     shipSnapshot: {
       weight: 1.5,
       isEnabled: () => this.options.hasSnapshots,
@@ -139,6 +142,15 @@ export class FollowerModel
   #drawNearbyLsn(): Lsn {
     const offset = this.random.pick([1, -1]) * this.random.size(0, 2 * this.#maxBurst);
     return Math.max(0, Math.min(this.#log.length, this.#minLsn.value + offset));
+  }
+
+  #shipOldEntries(): void {
+    const after = this.#ackedLsn - 1;
+    if (after < 0 || after >= this.#log.length) return;
+    this.node.deliver(this.#leader, {
+      ...this.#createEntries(after),
+      entries: this.#log.slice(after, after + 1),
+    });
   }
 
   /** Delivers what a pipelining leader or a delayed message could: entries that overlap, repeat or leave a gap. */
@@ -332,7 +344,7 @@ export class FollowerModel
   #expectRetry(periods: number): void {
     const count = ++this.#retryCount;
     const ms = periods * this.timeScaleMs;
-    this.node.expectWithin(
+    this.node.expectAtPace(
       ms,
       () => this.#retryCount > count,
       anomalies.missingRetry,

@@ -31,6 +31,8 @@ export interface RouterModelOptions {
   readonly hasWrites: boolean;
   readonly hasMaxLag: boolean;
   readonly isLarge?: true;
+  /** Checks the order of the servers and each minLsn, which the part teaches, without the other conventions. */
+  readonly gradesReadOrder?: true;
 }
 
 /**
@@ -178,7 +180,7 @@ export class ReadRouterModel
 
   #expectAttempt(request: RoutedRequest, withinMs: number, reason: string): void {
     const count = request.attempts.length;
-    this.node.expectWithin(
+    this.node.expectAtPace(
       withinMs,
       () => request.attempts.length > count || request.hasResult,
       anomalies.missingRetry.of(request.message.key),
@@ -212,7 +214,7 @@ export class ReadRouterModel
       );
     const expected = this.#findNextServer(request);
     const isWriteRequest = message.type === "Write";
-    if (to !== expected && (isWriteRequest || gradesMinorRules)) {
+    if (to !== expected && (isWriteRequest || gradesMinorRules || this.options.gradesReadOrder)) {
       fail(
         (isWriteRequest ? anomalies.unexpectedMessage : anomalies.wrongServer).of(to, message.key),
         `the followers are [${this.peers.slice(0, -1).join(", ")}], and the leader is ${this.#leader}. ` +
@@ -227,7 +229,7 @@ export class ReadRouterModel
   #checkRead(request: RoutedRequest<Get>, to: NodeId, { minLsn }: Read): void {
     // The leader is never behind, so it needs no minLsn.
     if (to !== this.#leader) checkFreshness(request, minLsn, "the minLsn of its Read");
-    if (!this.node.gradesMinorRules) return;
+    if (!this.node.gradesMinorRules && !this.options.gradesReadOrder) return;
     const last = request.attempts.at(-1);
     if (!last) {
       const { maxLag } = request.message;
@@ -246,6 +248,7 @@ export class ReadRouterModel
         anomalies.changedMinLsn.of(request.message.key),
         `r retried ${formatRequest(request)}. Expected the same minLsn, ${previous}, got ${minLsn}`,
       );
+    if (!this.node.gradesMinorRules) return;
     const { nowMs } = this.node;
     const isRefused = (request.refusalMs.get(last.to) ?? Number.NEGATIVE_INFINITY) >= nowMs - uncertainMs;
     if (isRefused || nowMs - last.atMs >= this.timeScaleMs - maxBatchMs) return;

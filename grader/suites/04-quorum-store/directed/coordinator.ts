@@ -2,7 +2,7 @@
  * Directed runs for the steps of 04.2 and 04.3. Each checks the rules of one step, and passes on a coordinator that
  * lacks the later ones, which the model would reject.
  */
-import { assertThat, checkCrashSweep, vary } from "#engine/testkit/index.ts";
+import { assertThat, checkCrashSweep, getGraceMs, vary } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { joinWords } from "#lib/text";
 import type { Exercise, ReplicaConfig } from "#protocol/04-quorum-store";
@@ -19,13 +19,13 @@ import {
   rowsEqual,
   versionsEqual,
 } from "../scenarios/rows.ts";
-import { assertNoSecondReply, ReplicaHarness } from "./replica-harness.ts";
+import { assertNoSecondReply, patientTimeoutMs, ReplicaHarness } from "./replica-harness.ts";
 
 const { replicas, retryMs } = baseConfig;
 
 /** Starts a coordinator. By default it isn't a replica, and no operation times out during a run. */
 export function startNode(work: Exercise, config: Partial<ReplicaConfig> = {}, self = "n6"): ReplicaHarness {
-  return new ReplicaHarness(work.Replica, { ...baseConfig, timeoutMs: 10_000, ...config }, self);
+  return new ReplicaHarness(work.Replica, { ...baseConfig, timeoutMs: patientTimeoutMs, ...config }, self);
 }
 
 /** Checks that the only request of a run has had exactly one reply. */
@@ -199,7 +199,10 @@ export function checkDuplicates(work: Exercise): void {
   }
 }
 
-/** Has one replica answer each phase, and another only after many retries. Meanwhile, other requests keep arriving. */
+/**
+ * Has one replica answer each phase, and another only after many retries. Meanwhile, other requests keep arriving, and
+ * must not postpone the retries for good.
+ */
 export function checkRetries(work: Exercise): void {
   const x = vary("x");
   for (const type of ["Get", "Put"] as const) {
@@ -207,33 +210,47 @@ export function checkRetries(work: Exercise): void {
     n6.submit(type, x, "v1");
     const phases = type === "Get" ? (["ReplicaRead"] as const) : (["ReplicaRead", "ReplicaWrite"] as const);
     for (const phase of phases) {
-      const countSent = (peer: NodeId) => n6.listSent(phase, peer).filter(({ key }) => key === x).length;
       n6.answer(["n2"], phase, x);
       const situation = `only n2 has answered the ${phase} of n6's ${type} of ${x}`;
-      const answeredCount = countSent("n2");
-      for (let i = 0; i < 5; i++) {
-        const silent = ["n1", "n3"].map((peer) => ({ peer, count: countSent(peer) }));
-        for (let half = 0; half < 2; half++) {
-          n6.submit("Get", vary("y"));
-          n6.advance((retryMs + slackMs) / 2);
-        }
-        for (const { peer, count } of silent)
-          assertThat(
-            countSent(peer) > count,
-            anomalies.missingRetry.of(x, peer),
-            `${situation}. Expected one to ${peer} every ${retryMs} ms, got none for ${retryMs + slackMs} ms`,
-          );
-      }
+      for (let i = 0; i < 8; i++) assertRetried(n6, ["n1", "n3"], phase, x, situation);
       assertOneVersion(n6, situation);
-      assertThat(
-        countSent("n2") === answeredCount,
-        anomalies.needlessRetry.of(x, "n2"),
-        `${situation}. Expected retries only to n1 and n3, but n2 was asked again`,
-      );
       n6.answer(["n3"], phase, x);
     }
     assertOneReply(n6, x, `W = R = 2. n2 answered n6's ${type} of ${x} promptly, and n3 many retries later`);
   }
+}
+
+/** Waits until each of `peers` has been sent another request about `key`, while Gets of another key start and finish. */
+export function assertRetried(
+  node: ReplicaHarness,
+  peers: readonly NodeId[],
+  type: "ReplicaRead" | "ReplicaWrite",
+  key: string,
+  situation: string,
+): void {
+  const startMs = node.node.nowMs;
+  const silent = new Set(peers);
+  const other = vary("y");
+  while (silent.size > 0 && node.node.nowMs - startMs <= getGraceMs(retryMs)) {
+    const sentCount = node.allSent.length;
+    node.submit("Get", other);
+    node.advance(retryMs / 2);
+    for (const { to, message } of node.allSent.slice(sentCount)) {
+      if (message.type === type && message.key === key) silent.delete(to);
+      if (message.type === "ReplicaRead" && message.key === other && to !== node.self)
+        node.receive(to, { type: "ReplicaReadReply", opId: message.opId, key: other, row: null });
+    }
+    // Those Gets would bury the request that is being retried.
+    node.allSent.push(
+      ...node.allSent.splice(sentCount).filter(({ message }) => "key" in message && message.key === key),
+    );
+  }
+  const [peer] = silent;
+  assertThat(
+    peer === undefined,
+    anomalies.missingRetry.of(key, peer),
+    `${situation}. Expected one to ${peer} every ${retryMs} ms, got none for ${node.node.nowMs - startMs} ms`,
+  );
 }
 
 /** The stages at which an operation can be when its timeout expires, and the outcomes that it may have. */
@@ -247,7 +264,7 @@ const timeoutCases = [
 ] as const;
 
 /** Lets the timeout expire at each stage, and then delivers the missing answers. */
-export function checkTimeouts(work: Exercise): void {
+export function checkTimeouts(work: Exercise, { gradesMinorRules = false } = {}): void {
   const x = vary("x");
   const timeoutMs = 8 * retryMs + 17;
   for (const { type, readers, ackers, outcomes } of timeoutCases) {
@@ -292,7 +309,7 @@ export function checkTimeouts(work: Exercise): void {
     );
     const late = n6.allSent.slice(sentCount).find(({ to }) => to !== n6.self);
     assertThat(
-      late === undefined,
+      late === undefined || !gradesMinorRules,
       anomalies.lateMessage
         .citing({ ...late?.message, receiver: late?.to ?? "", isLast: true, mark: "after the timeout" })
         .of(x),

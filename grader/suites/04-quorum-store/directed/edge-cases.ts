@@ -3,7 +3,7 @@
  * the clock, and responses after the timeout. Like those in coordinator.ts, none needs the code of a later step.
  */
 import { assertThat, vary } from "#engine/testkit/index.ts";
-import type { Exercise } from "#protocol/04-quorum-store";
+import type { Exercise, ReplicaConfig } from "#protocol/04-quorum-store";
 import { slackMs } from "../model/setup.ts";
 import { anomalies } from "../rules.ts";
 import {
@@ -114,7 +114,7 @@ export function checkRetriedRow(work: Exercise): void {
   const newer = makeRow(x, (own?.version.counter ?? 0) + 1, "n3", "v2");
   n1.writeRows([newer]);
   const count = n1.listSent("ReplicaWrite", "n2").length;
-  n1.advance(retryMs + slackMs);
+  n1.awaitRetry(() => n1.listSent("ReplicaWrite", "n2").length > count);
   const retry = n1.listSent("ReplicaWrite", "n2").slice(count).at(-1);
   assertThat(
     rowsEqual(retry, own),
@@ -125,8 +125,8 @@ export function checkRetriedRow(work: Exercise): void {
 }
 
 /** Starts a Get that nobody answers, and then moves the wall clock. */
-function startGetAndJump(work: Exercise, key: string, jumpMs: number) {
-  const n6 = startNode(work, { timeoutMs });
+function startGetAndJump(work: Exercise, key: string, jumpMs: number, config: Partial<ReplicaConfig> = {}) {
+  const n6 = startNode(work, config);
   const id = n6.submit("Get", key);
   n6.advance(slackMs);
   n6.node.clockErrorMs = jumpMs;
@@ -138,12 +138,11 @@ export function checkRetryClock(work: Exercise): void {
   for (const [direction, jumpMs] of clockJumps) {
     const { n6, id } = startGetAndJump(work, x, jumpMs);
     const count = n6.listSent("ReplicaRead").length;
-    n6.advance(retryMs + slackMs);
     assertThat(
       // Giving up early is a mistake of the next step, which reports it.
-      n6.listSent("ReplicaRead").length > count || n6.findReply(id) !== undefined,
+      n6.awaitRetry(() => n6.listSent("ReplicaRead").length > count || n6.findReply(id) !== undefined),
       anomalies.missingRetry.of(x),
-      `nobody has answered n6's Get of ${x}, and ctx.now jumped ${direction} an hour. Expected a retry within ${retryMs} ms, got none`,
+      `nobody has answered n6's Get of ${x}, and ctx.now jumped ${direction} an hour. Expected a retry every ${retryMs} ms, got none for ${n6.node.nowMs} ms`,
     );
   }
 }
@@ -151,7 +150,7 @@ export function checkRetryClock(work: Exercise): void {
 export function checkTimeoutClock(work: Exercise): void {
   const x = vary("x");
   for (const [direction, jumpMs] of clockJumps) {
-    const { n6, id } = startGetAndJump(work, x, jumpMs);
+    const { n6, id } = startGetAndJump(work, x, jumpMs, { timeoutMs });
     const summary = `nobody has answered n6's Get of ${x}, and ctx.now jumped ${direction} an hour. Expected a reply after ${timeoutMs} ms`;
     n6.advance(timeoutMs - 1 - n6.node.nowMs);
     assertThat(!n6.findReply(id), anomalies.prematureTimeout.of(x), `${summary}, got one sooner`);

@@ -1,4 +1,11 @@
-import { assertThat, fail, maxBatchMs, RestartableHarness } from "#engine/testkit/index.ts";
+import {
+  assertThat,
+  awaitPace,
+  fail,
+  getGraceMs,
+  maxBatchMs,
+  RestartableHarness,
+} from "#engine/testkit/index.ts";
 import { app, type NodeId, type SentMessage } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Exercise, Message, ReplicaConfig, Reply, Row } from "#protocol/04-quorum-store";
@@ -8,6 +15,9 @@ import { baseConfig, isOlder, toRow } from "../scenarios/rows.ts";
 
 /** The time that both phases of an operation may take, if each reaches some replicas only with its first retry. */
 export const operationMs = 2 * baseConfig.retryMs + 3 * slackMs;
+
+/** A timeout that leaves a node time for many retries, however far it backs off. */
+export const patientTimeoutMs = 20 * getGraceMs(baseConfig.retryMs);
 
 type Sent = SentMessage<Message>;
 
@@ -59,6 +69,11 @@ export class ReplicaHarness extends RestartableHarness<Message> {
     while (this.node.nextTimerMs <= untilMs)
       this.#route(this.node.advance(Math.max(0, this.node.nextTimerMs - this.node.nowMs)));
     this.node.nowMs = untilMs;
+  }
+
+  /** Lets time pass until a retry makes `isMet` true, and returns false if the node seems to have given up. */
+  awaitRetry(isMet: () => boolean): boolean {
+    return awaitPace({ harness: this.node, advance: (ms) => this.advance(ms) }, baseConfig.retryMs, isMet);
   }
 
   /** Waits for the node to finish whatever it is batching. */

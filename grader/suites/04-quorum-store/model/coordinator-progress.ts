@@ -1,4 +1,4 @@
-import { fail } from "#engine/testkit/index.ts";
+import { fail, failPace } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Request, Row, Version } from "#protocol/04-quorum-store";
 import { anomalies } from "../rules.ts";
@@ -19,7 +19,8 @@ const never = Number.POSITIVE_INFINITY;
  * The rules for what a coordinator must have done by now.
  *
  * Each phase may contact any replicas first, so it can take until its first retry to reach the rest, including the
- * node itself.
+ * node itself. An operation here times out after a few periods of `retryMs`, which a node that backs off may spend without a
+ * retry. So a missing retry is only a matter of pace, and directed runs with a long timeout check that retries happen.
  */
 export class ProgressRules {
   readonly #setup: RunSetup;
@@ -79,10 +80,20 @@ export class ProgressRules {
     return nowMs - lastMs > this.#setup.config.retryMs + slackMs;
   }
 
-  #failToRetry(situation: string, message: string, peer: NodeId, silentMs: number, request?: Request): never {
-    fail(
+  #reportLateRetry(
+    situation: string,
+    message: string,
+    peer: NodeId,
+    silentMs: number,
+    request?: Request,
+  ): void {
+    const { node, config } = this.#setup;
+    // The stretch parts prescribe what each retry sends to fallback nodes and in a write-back.
+    const isPrescribed = config.fallbacks.length > 0 || config.writeBack;
+    if (!isPrescribed && !node.gradesMinorRules) return;
+    (isPrescribed ? fail : failPace)(
       anomalies.missingRetry.citing(...(request ? [{ ...request, isLast: true } as const] : [])).of(peer),
-      `${situation}. Expected ${message} to ${peer} every ${this.#setup.config.retryMs} ms, got none for ${silentMs} ms`,
+      `${situation}. Expected ${message} to ${peer} every ${config.retryMs} ms, got none for ${silentMs} ms`,
     );
   }
 
@@ -113,7 +124,7 @@ export class ProgressRules {
     const silent = otherReplicas.filter((peer) => !hasResponded(peer));
     for (const peer of silent) {
       if (!this.#isOverdue(findLastMs(peer), nowMs)) continue;
-      this.#failToRetry(
+      this.#reportLateRetry(
         this.#log.describeResponses(operation),
         "a ReplicaRead",
         peer,
@@ -152,7 +163,7 @@ export class ProgressRules {
       const lastMs = Math.max(get.startMs, sent.findLast(({ to }) => to === peer)?.atMs ?? 0);
       if (!this.#isOverdue(lastMs, nowMs)) continue;
       const situation = `${this.#log.describeResponses(get)}. The Get hasn't replied`;
-      this.#failToRetry(situation, "a write-back", peer, nowMs - lastMs, get.request);
+      this.#reportLateRetry(situation, "a write-back", peer, nowMs - lastMs, get.request);
     }
   }
 
@@ -184,7 +195,7 @@ export class ProgressRules {
       const situation =
         `${peer} hasn't acknowledged ` +
         `${formatEntry(row)}${write.isReported ? `, which ${self} must keep retrying after its reply` : ""}`;
-      this.#failToRetry(situation, "a ReplicaWrite", peer, nowMs - lastMs);
+      this.#reportLateRetry(situation, "a ReplicaWrite", peer, nowMs - lastMs);
     }
     if (hasHints) this.#checkHints(write, silent, nowMs);
     if (!isPurging || !this.#setup.gradesPurges || row.value !== null) return;

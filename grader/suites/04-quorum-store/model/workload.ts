@@ -1,4 +1,4 @@
-import { drawCrashPosition, fail, type NodeModel, vary } from "#engine/testkit/index.ts";
+import { drawCrashPosition, fail, failPace, type NodeModel, vary } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
 import type { Message, Request, Row } from "#protocol/04-quorum-store";
 import { anomalies } from "../rules.ts";
@@ -163,7 +163,10 @@ export class Workload {
     node.runHealthy(ms, () => pending.every(({ reply, hasCrashed }) => reply || hasCrashed));
     for (const { request, reply, hasCrashed } of pending) {
       if (hasCrashed || reply?.message.outcome === "ok") continue;
-      fail(
+      // After a loss, success takes a retry, so it depends on the node's pace.
+      const needsRetry = this.#features.faults !== "none";
+      if (needsRetry && !node.gradesMinorRules) continue;
+      (needsRetry ? failPace : fail)(
         anomalies.stalledOperation.of(request.key),
         `every replica has been reachable for ${ms} ms. Expected ${formatRequest(request)} to succeed, got ${formatReply(reply?.message)}`,
       );

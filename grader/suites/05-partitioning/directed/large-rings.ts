@@ -27,15 +27,24 @@ const maxStepsPerToken = 150;
 export async function checkLargeRings(work: Exercise): Promise<void> {
   if (!(await isFastEnough())) return;
   const keys = createMany((i) => `k${i}`, keyCount);
-  const [forward, backward] = [nodes, nodes.toReversed()].map((joined) => listOwners(work, joined, keys));
-  const index = forward && backward ? forward.findIndex((owner, i) => owner !== backward[i]) : -1;
-  assertEqual(
-    forward?.[index],
-    backward?.[index],
-    anomalies.tokenCollision.of(keys[index]),
-    `${nodes.join(", ")} joined a ring in that order, with ${formatNumber(virtualNodes)} tokens each, so that a few tokens collide. ` +
-      `The owner of ${keys[index]}, which must be the same as if they had joined in reverse`,
-  );
+  const [leaving, ...staying] = nodes as [string, ...string[]];
+  const forward = listOwners(work, nodes, keys, leaving);
+  const backward = listOwners(work, nodes.toReversed(), keys);
+  if (!forward || !backward) return;
+  const setup = `${nodes.join(", ")} joined a ring in that order, with ${formatNumber(virtualNodes)} tokens each, so that a few tokens collide`;
+  const assertAgree = (owners: readonly unknown[], expected: readonly unknown[], history: string) => {
+    const index = owners.findIndex((owner, i) => owner !== expected[i]);
+    const text = `${setup}. The owner of ${keys[index]}, ${history}`;
+    assertEqual(owners[index], expected[index], anomalies.tokenCollision.of(keys[index]), text);
+  };
+  assertAgree(forward.before, backward.before, "which must be the same as if they had joined in reverse");
+  const without = listOwners(work, staying, keys);
+  if (without)
+    assertAgree(
+      forward.after,
+      without.before,
+      `after ${leaving} has left, which must be as if it had never joined`,
+    );
 }
 
 async function isFastEnough(): Promise<boolean> {
@@ -53,12 +62,13 @@ async function isFastEnough(): Promise<boolean> {
   return steps <= maxStepsPerToken * trialSize * nodes.length;
 }
 
-/** Returns nothing if the ring can't be this large, which the stub doesn't ask for. */
+/** Lists the owners before and after a node leaves. Returns nothing if the ring can't be this large, which is allowed. */
 function listOwners(
   { createRing }: Exercise,
   joined: readonly string[],
   keys: readonly string[],
-): unknown[] | undefined {
+  leaving?: string,
+): { before: unknown[]; after: unknown[] } | undefined {
   try {
     const ring = createRing(virtualNodes);
     for (const node of joined) {
@@ -68,10 +78,16 @@ function listOwners(
       resetStepBudget();
       ring.add(node);
     }
-    return createMany((i) => {
-      resetStepBudget();
-      return callEach(ring.owner, keys.slice(i * batchSize, (i + 1) * batchSize), ring);
-    }, keyCount / batchSize).flat();
+    const lookUpAll = () =>
+      createMany((i) => {
+        resetStepBudget();
+        return callEach(ring.owner, keys.slice(i * batchSize, (i + 1) * batchSize), ring);
+      }, keyCount / batchSize).flat();
+    const before = lookUpAll();
+    if (leaving === undefined) return { before, after: before };
+    resetStepBudget();
+    ring.remove(leaving);
+    return { before, after: lookUpAll() };
   } catch {
     takeRunaway();
     return undefined;

@@ -1,9 +1,16 @@
 /* Directed runs for the router's steps. Each passes on a router that lacks the later steps. */
-import { assertThat, checkNodeRun, receiveAndSettle, vary } from "#engine/testkit/index.ts";
+import {
+  assertThat,
+  awaitPace,
+  checkNodeRun,
+  getGraceMs,
+  receiveAndSettle,
+  vary,
+} from "#engine/testkit/index.ts";
 import { app, NodeHarness, type NodeId } from "#lib/sim";
 import { type Exercise, type RouterMessage, type ShardMap, shardOf } from "#protocol/05-partitioning";
 import { RouterModel } from "../model/router.ts";
-import { maxLagMs, reassign, retrySlack, shardIds } from "../model/setup.ts";
+import { maxLagMs, reassign, shardIds } from "../model/setup.ts";
 import { anomalies } from "../rules.ts";
 
 const retryMs = 1_000;
@@ -109,14 +116,16 @@ export function checkBusyRouter(work: Exercise): void {
     ["GetMap", withoutMap],
     ["Request", startWithMap(work)],
   ] as const) {
-    for (let i = 0; i <= 2 * retrySlack; i++) {
-      run.node.advance(retryMs / 2);
-      run.execute(i + 2);
-    }
-    assertThat(
+    const isResent = () =>
       run.node.sent.some(
         ({ message }) => message.type === type && (message.type !== "Request" || message.seq === 1),
-      ),
+      );
+    for (let seq = 2; !isResent() && run.node.nowMs < getGraceMs(retryMs); seq++) {
+      run.node.advance(retryMs / 2);
+      run.execute(seq);
+    }
+    assertThat(
+      isResent(),
       anomalies.missingRetransmission,
       `the router's ${type} for its first command was lost, and a new command then arrived every ${retryMs / 2} ms. ` +
         `Expected a retransmission after retryMs, ${retryMs} ms, got none`,
@@ -135,9 +144,8 @@ export function checkLostRefresh(work: Exercise): void {
     `${situation}. Expected a GetMap, got none`,
   );
   run.node.clearSent();
-  run.node.advance(retrySlack * retryMs + maxLagMs);
   assertThat(
-    run.countSent("GetMap") > 0,
+    awaitPace(run.node, retryMs, () => run.countSent("GetMap") > 0),
     anomalies.missingRetransmission,
     `${situation}, and sent a GetMap, which was lost. Expected another after retryMs, ${retryMs} ms, got none`,
   );

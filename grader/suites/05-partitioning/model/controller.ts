@@ -161,7 +161,7 @@ export class ControllerModel
     const ms = retrySlack * this.timeScaleMs;
     const migration = this.#migration;
     const findMissing = () => Object.values(replyTo).find((type) => !migration?.replies.has(type));
-    this.node.expectWithin(
+    this.node.expectAtPace(
       ms,
       () => this.#progressCount > count || !this.#isBusy,
       anomalies.stalledMigration.of(migration?.shard),

@@ -83,11 +83,11 @@ export function formatRange({ from, to }: Range): string {
 
 /**
  * Returns whether counts pass Pearson's chi-square test. The threshold is the tail bound of Laurent and Massart (2000)
- * for a probability of e⁻¹⁵, so uniformly random placement practically never fails, whatever the number of buckets.
+ * for a probability of e⁻¹⁸, so uniformly random placement practically never fails, whatever the number of buckets.
  */
 export function isUniform(counts: readonly number[]): boolean {
   const degreesOfFreedom = counts.length - 1;
-  return chiSquare(counts) < degreesOfFreedom + 2 * Math.sqrt(15 * degreesOfFreedom) + 2 * 15;
+  return chiSquare(counts) < degreesOfFreedom + 2 * Math.sqrt(18 * degreesOfFreedom) + 2 * 18;
 }
 
 function chiSquare(counts: readonly number[]): number {

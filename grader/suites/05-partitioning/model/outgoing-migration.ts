@@ -38,7 +38,7 @@ export class OutgoingMigration extends MigrationModel {
     const count = ++this.#progressCount;
     const ms = retrySlack * config.retryMs;
     if (!this.#recentTypes.has("BeginMove") && this.countSent("Handover") === 0) return;
-    node.expectWithin(
+    node.expectAtPace(
       ms,
       () => this.#progressCount > count || this.deliveredTypes.has("Drop"),
       anomalies.stalledMigration.of(this.id.shard),

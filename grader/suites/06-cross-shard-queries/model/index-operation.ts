@@ -63,7 +63,7 @@ export class IndexOperation {
   /** Requires another request, or the end of the operation, within `ms`. */
   expectRequest(ms: number): void {
     const count = this.sent.length;
-    this.#node.expectWithin(
+    this.#node.expectAtPace(
       ms,
       () => this.sent.length > count || this.endMs !== undefined,
       (count === 0 ? anomalies.stuckOperation : anomalies.missingRetry).of(this.request.seq),
@@ -116,7 +116,7 @@ export class IndexOperation {
     if (previous === null) return;
     const count = (previous ?? 0) + 1;
     this.#readCounts.set(user, count);
-    this.#node.expectWithin(
+    this.#node.expectAtPace(
       this.#retryMs,
       () => this.#readCounts.get(user) !== count || this.endMs !== undefined,
       anomalies.missingRetry.of(this.request.seq, user),

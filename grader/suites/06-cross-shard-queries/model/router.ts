@@ -130,7 +130,7 @@ export class RouterModel implements NodeModel<RouterMessage> {
   #expectSelect(record: QueryRecord, shard: NodeId, ms: number): void {
     const count = record.selectCounts.get(shard);
     const { seq } = record.request;
-    this.#node.expectWithin(
+    this.#node.expectAtPace(
       ms,
       () =>
         record.selectCounts.get(shard) !== count ||

@@ -91,7 +91,7 @@ export class ApRegisterModel implements ObjectModel {
       `${node} sent no Gossip for ${2 * retryMs} ms. Expected it every ${retryMs} ms, whether the node is busy or idle`;
     this.#cluster.drivers
       .get(node)!
-      .expectWithin(2 * retryMs, () => view.gossipCount > count, anomalies.missingGossip.of(node), describe);
+      .expectAtPace(2 * retryMs, () => view.gossipCount > count, anomalies.missingGossip.of(node), describe);
   }
 
   #onSend(from: NodeId, _to: NodeId, message: ApMessage): void {
@@ -179,6 +179,19 @@ export class ApRegisterModel implements ObjectModel {
   addManySiblings(): this {
     const node = this.#random.pick(this.#config.nodes);
     this.#random.list(11, 25, () => this.#update(node, []));
+    return this;
+  }
+
+  /** Keeps updating one node, which must still find the time to gossip. */
+  addSteadyUpdates(): this {
+    const [node] = this.#config.nodes as [NodeId];
+    this.#cluster.drivers.get(node)!.runBusy(() => this.#update(node));
+    return this;
+  }
+
+  /** Holds every node to the pace of its gossip. */
+  gradePace(): this {
+    for (const driver of this.#cluster.drivers.values()) driver.gradesMinorRules = true;
     return this;
   }
 

@@ -2,6 +2,8 @@ import {
   type Choices,
   drawJson,
   fail,
+  failPace,
+  getGraceMs,
   ModelBase,
   maxBatchMs,
   type NodeDriver,
@@ -18,6 +20,8 @@ import { AbdRules, describe, formatVersion, type Operation } from "./abd-rules.t
 export interface CpFeatures {
   readonly otherCoordinators?: boolean;
   readonly crashes?: boolean;
+  /** Makes the deadline so long that a node which backs off still has time for its retries. */
+  readonly isPatient?: boolean;
   /** The number of other nodes, up to 6. By default, it is drawn. */
   readonly peerCount?: number;
 }
@@ -51,7 +55,9 @@ export class CpRegisterModel
     this.#config = {
       nodes: random.shuffle(["n1", ...this.peers]),
       retryMs: this.timeScaleMs,
-      deadlineMs: random.pick([10, 14]) * this.timeScaleMs,
+      deadlineMs: features.isPatient
+        ? 20 * getGraceMs(this.timeScaleMs)
+        : random.pick([10, 14]) * this.timeScaleMs,
     };
     this.#rules = new AbdRules(this.#config.nodes.length);
     this.#peers = new AbdPeers(this.peers, random, node, this.#rules);
@@ -333,10 +339,14 @@ export class CpRegisterModel
     this.#lastId = 0;
   }
 
-  #expectSuccess(operations: readonly Operation[], setup: string, ms = 2 * this.#config.retryMs): void {
+  /** Success that takes a retry depends on the node's pace, unless the deadline leaves room for any backoff. */
+  #expectSuccess(operations: readonly Operation[], setup: string, needsRetry = false): void {
     const findPending = () => operations.find(({ state }) => state === "pending");
+    const ms = needsRetry ? 0 : 2 * this.#config.retryMs;
     if (this.node.runHealthy(ms + 8 * maxBatchMs, () => !findPending())) return;
-    fail(
+    const isPace = needsRetry && !this.options.isPatient;
+    if (isPace && !this.node.gradesMinorRules) return;
+    (isPace ? failPace : fail)(
       anomalies.stalledRequest.of("n1", findPending()?.request.id),
       `n1 ${setup}, and could reach a majority of ${this.#config.nodes.length} nodes. ` +
         `Expected "ok" for its ${describe(findPending()!)}, got no Reply`,
@@ -348,6 +358,7 @@ export class CpRegisterModel
     const random = this.random;
     const node = this.node;
     const { retryMs } = this.#config;
+    const { isPatient } = this.options;
     const quorum = random.shuffle(this.peers).slice(0, this.#rules.majority - 1);
     const operation = this.#request();
     this.#peers.reachable = [];
@@ -355,20 +366,22 @@ export class CpRegisterModel
     if (random.chance(0.5)) {
       for (const peer of [...quorum, ...quorum]) {
         this.#peers.reachable = [peer];
+        const isAsked = () => node.network.inFlight.some(({ to }) => to === peer);
+        if (isPatient) node.runHealthy(getGraceMs(retryMs), () => isAsked() || operation.state !== "pending");
         node.runHealthy(1.75 * retryMs);
       }
       this.#expectSuccess(
         [operation],
         "heard from its peers one at a time, so it had to keep their replies across retransmissions",
-        0,
+        true,
       );
     } else {
       this.#peers.reachable = quorum;
-      for (let i = 0; i < 6 && operation.state === "pending"; i++) {
+      for (let i = 0; i < (isPatient ? 100 : 6) && operation.state === "pending"; i++) {
         this.#request(false);
         node.runHealthy(retryMs / 2);
       }
-      this.#expectSuccess([operation], "lost a request's first messages, kept receiving new requests", 0);
+      this.#expectSuccess([operation], "lost a request's first messages, kept receiving new requests", true);
     }
     if (this.faultWeights.crash > 0) node.crash();
     this.#probe();

@@ -2,6 +2,7 @@ import {
   type Choices,
   drawNodeIds,
   fail,
+  failPace,
   largeCount,
   ModelBase,
   maxBatchMs,
@@ -61,9 +62,11 @@ export class StoreModel
   /** The replica's `gossipMs`. */
   readonly timeScaleMs: number;
   readonly faultWeights: NonNullable<NodeModel<StoreMessage>["faultWeights"]>;
+  readonly busyEvents = ["promptPut"];
   readonly events = {
     get: { weight: 3, run: () => this.#get(this.#pickKey()) },
     put: { weight: 3, run: () => this.#put(this.#pickKey()) },
+    promptPut: { weight: 0.01, run: () => this.#putPromptly() },
     peerWrite: { weight: 2, isEnabled: () => this.#replicas.length > 0, run: () => this.#writeAtPeer() },
     peerGossip: { weight: 2, isEnabled: () => this.#replicas.length > 0, run: () => this.#gossipFromPeer() },
   };
@@ -72,6 +75,8 @@ export class StoreModel
   readonly #lastRequestIds = new Map<NodeId, number>();
   #deliveries: Delivery[] = [];
   #valueCount = 0;
+  /** The run waits for one late Gossip at a time, since there may be thousands. */
+  #isAwaitedGossipSent = () => true;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<StoreMessage>, features: StoreFeatures) {
     super(work, random, node, features);
@@ -172,6 +177,13 @@ export class StoreModel
     const [client, requestId] = this.#nextRequest();
     const context = this.random.chance(contextProbability) ? this.#pickRecent(contexts) : {};
     this.#send(client, { type: "Put", requestId, key, value: this.#drawValue(), context });
+  }
+
+  /** Always writes one key, since a replica may gossip a key as soon as it is written. */
+  #putPromptly(): void {
+    const [first] = this.#keys.values();
+    this.#put(first as KeyState);
+    this.node.runHealthy(0);
   }
 
   #writeAtPeer(): void {
@@ -287,11 +299,17 @@ export class StoreModel
     for (const [peer, sinceMs] of owedSinceMs) {
       const silentMs = this.node.nowMs - sinceMs;
       if (silentMs <= this.timeScaleMs + maxBatchMs) continue;
-      fail(
-        anomalies.missingGossip.of(this.self, peer, key),
+      const anomaly = anomalies.missingGossip.of(this.self, peer, key);
+      const text =
         `${this.self} holds the key ${formatValue(key)}, ` +
-          `but didn't send it to ${peer} for ${silentMs} ms. Expected a Gossip every ${this.timeScaleMs} ms`,
-      );
+        `but didn't send it to ${peer} for ${silentMs} ms. Expected a Gossip every ${this.timeScaleMs} ms`;
+      if (this.node.gradesMinorRules) failPace(anomaly, text);
+      // The usual grace period could take thousands of rounds of gossip to the other peers.
+      const endMs = sinceMs + (this.options.many === "keys" ? 20 : 100) * this.timeScaleMs;
+      if (this.node.nowMs > endMs) fail(anomaly, text);
+      if (!this.#isAwaitedGossipSent()) continue;
+      this.#isAwaitedGossipSent = () => owedSinceMs.get(peer) !== sinceMs || this.node.nowMs > endMs;
+      this.node.expectAtPace(this.timeScaleMs - silentMs, this.#isAwaitedGossipSent, anomaly, () => text);
     }
   }
 
@@ -343,6 +361,9 @@ export class StoreModel
     if (this.options.hasCrashes) this.node.crash();
     for (const state of this.#keys.values()) this.#get(state);
     this.node.advance(2 * this.timeScaleMs + 3 * maxBatchMs);
+    this.check();
+    // If a Gossip is late, this waits for it.
+    this.node.settle();
     this.check();
   }
 }

@@ -128,7 +128,7 @@ export class GatewayModel extends ModelBase<Exercise, GatewayMessage> implements
     anomaly: DeclaredAnomaly,
     text: string,
   ): void {
-    this.node.expectWithin(
+    this.node[anomaly === anomalies.missingRetry ? "expectAtPace" : "expectWithin"](
       ms,
       () => !this.#pending.has(open) || isMet(),
       anomaly.of(open.request.key),

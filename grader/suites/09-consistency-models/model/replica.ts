@@ -205,7 +205,7 @@ export class ReplicaModel extends ModelBase<Exercise, ReplicaMessage> implements
   #expectGossip(peer: NodeId): void {
     const count = this.#gossipCounts.get(peer) ?? 0;
     const { gossipMs } = this.#config;
-    this.node.expectWithin(
+    this.node.expectAtPace(
       2 * gossipMs,
       () => (this.#gossipCounts.get(peer) ?? 0) > count,
       anomalies.missingGossip.of(this.self, peer),
@@ -220,7 +220,7 @@ export class ReplicaModel extends ModelBase<Exercise, ReplicaMessage> implements
     const count = this.#batchCounts.get(peer) ?? 0;
     const seq = this.#rules.exposed[this.self] ?? 0;
     const maxMs = 2 * this.#config.gossipMs;
-    this.node.expectWithin(
+    this.node.expectAtPace(
       maxMs,
       () => (this.#batchCounts.get(peer) ?? 0) > count || (this.#maxAckedSeqs.get(peer) ?? 0) >= seq,
       anomalies.missingGossip.of(this.self, peer),

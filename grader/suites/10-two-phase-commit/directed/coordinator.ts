@@ -351,7 +351,6 @@ export function checkManyTransactions(
     for (const id of ids) c.ack(id, first);
     for (const id of ids.filter((_, i) => i % 7 === 0)) c.ack(id, second);
     node.runOutage(config.retryMs + 2 * maxBatchMs);
-    c.check();
     if (hasInquiries) for (const id of ids) node.deliver(second, { type: "Inquire", id });
     node.settle();
     node.network.inFlight.length = 0;
@@ -366,6 +365,19 @@ export function checkLongOutage(work: Exercise): void {
     node.settle();
     for (const id of c.ids) c.vote(id, c.peers[0] as NodeId, true);
     node.runOutage(1200 * config.retryMs);
+  });
+}
+
+/** Leaves a commit unacknowledged before and after a restart, and holds the coordinator to its pace. */
+export function checkCommitPace(work: Exercise): void {
+  const options = { faults: "network", hasInquiries: false, config, gradesMinorRules: true } as const;
+  checkCoordinator(work, options, 1, (c, _, node) => {
+    c.submit(c.peers.slice(0, 1));
+    node.settle();
+    for (const id of c.ids) c.vote(id, c.peers[0] as NodeId, true);
+    node.runOutage(20 * config.retryMs);
+    node.crash();
+    node.runOutage(3 * config.retryMs);
   });
 }
 

@@ -1,7 +1,15 @@
 /* Runs in which a week passes. They do without the models, which would take a pause for a missed retransmission. */
 
-import { assertEqual, assertThat, LargeRun, maxBatchMs, vary, waitLong } from "#engine/testkit/index.ts";
-import { app } from "#lib/sim";
+import {
+  assertEqual,
+  assertThat,
+  awaitPace,
+  LargeRun,
+  maxBatchMs,
+  vary,
+  waitLong,
+} from "#engine/testkit/index.ts";
+import { app, type NodeId } from "#lib/sim";
 import type {
   CoordinatorMessage,
   Exercise,
@@ -14,12 +22,18 @@ import { createLargeRun } from "./service.ts";
 /** Long enough that a node can make up for every retry that it missed in a pause, and short enough to count down in ticks. */
 const retryMs = 600_000;
 
-/** Lets a week pass without replies, and returns the messages that the node sends in the `retryMs` after that. */
-function listLateRetries<Message>(node: LargeRun<Message>) {
+/** Lets a week pass without replies, and returns whether the node then still sends `to` a message of this type. */
+function isStillRetrying<Message extends { type: string }>(
+  node: LargeRun<Message>,
+  to: NodeId,
+  type: Message["type"],
+): boolean {
   waitLong(node);
-  node.network.inFlight.length = 0;
-  node.advance(retryMs + maxBatchMs);
-  return node.network.inFlight;
+  const { inFlight } = node.network;
+  inFlight.length = 0;
+  return awaitPace(node, retryMs, () =>
+    inFlight.some((sent) => sent.to === to && sent.message.type === type),
+  );
 }
 
 /** Leaves a commit unacknowledged for a week. */
@@ -34,7 +48,7 @@ export function checkOldCommit(work: Exercise): void {
   c.deliver(app, { type: "Submit", requestId: vary("r1"), work: { p1: vary("work") } });
   c.runHealthy(4 * maxBatchMs);
   assertThat(
-    listLateRetries(c).some(({ message }) => message.type === "Commit"),
+    isStillRetrying(c, "p1", "Commit"),
     anomalies.abandonedCommit.of("p1"),
     `c committed a transaction a week ago, and has no Ack from p1. Expected a Commit every ${retryMs} ms, but c has stopped`,
   );
@@ -66,7 +80,7 @@ function startParticipant(work: Exercise, cooperativeTermination: boolean) {
 export function checkOldDoubt(work: Exercise, { asksPeers }: { readonly asksPeers: boolean }): void {
   const { p1, id, prepare } = startParticipant(work, asksPeers);
   prepare();
-  const retries = listLateRetries(p1);
+  const isInquiring = isStillRetrying(p1, "c", "Inquire");
   const situation = `p1 voted yes on ${id} a week ago, and hasn't learned the outcome.`;
   assertThat(
     !p1.results.some(({ type }) => type === "Decided"),
@@ -74,7 +88,7 @@ export function checkOldDoubt(work: Exercise, { asksPeers }: { readonly asksPeer
     `${situation} Expected it to keep waiting, but it sent Decided`,
   );
   assertThat(
-    retries.some(({ to, message }) => to === "c" && message.type === "Inquire"),
+    isInquiring,
     anomalies.missingInquiry.of(id, "c"),
     `${situation} Expected an Inquire to its coordinator every ${retryMs} ms, but p1 has stopped`,
   );
@@ -112,7 +126,7 @@ export function checkOldEvents(work: Exercise): void {
   const event = { type: "SagaEvent", seq: 1, action: "execute", sagaId: vary("s1"), steps } as const;
   p2.deliver("p1", event);
   assertThat(
-    listLateRetries(p2).some(({ to, message }) => to === "p3" && message.type === "SagaEvent"),
+    isStillRetrying(p2, "p3", "SagaEvent"),
     anomalies.stalledRelay.of("p3"),
     `p3 hasn't acknowledged p2's event for a week. Expected p2 to resend it within ${retryMs} ms, but it didn't`,
   );

@@ -170,12 +170,13 @@ export class Ledger {
     );
   }
 
-  /** A crash may undo an abort, so the no vote is legal. The failure comes a moment later, so that it isn't marked as the violation. */
+  /** A crash may undo an abort, so the no vote is legal. It shows that p1 is in doubt, and so owes an Inquire. */
   #reportSilence(holder: ParticipantTransaction, refused: ParticipantTransaction): void {
     const silentMs = this.#node.nowMs - Math.max(holder.timerStartMs, ...holder.lastInquiryMs.values());
-    this.#node.expectWithin(
-      0,
-      () => false,
+    const { nowMs } = this.#node;
+    this.#node.expectAtPace(
+      Math.min(-1, this.#retryMs - silentMs),
+      () => Math.max(holder.lastAbortMs ?? -1, ...holder.lastInquiryMs.values()) >= nowMs,
       anomalies.missingInquiry.citing({ id: holder.id, receiver: "p1", isLast: true }).of(holder.id),
       () =>
         `p1 has sent no Inquire about ${holder.id} for ${silentMs} ms, although it seems to be in doubt about it. ` +

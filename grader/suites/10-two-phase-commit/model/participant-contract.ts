@@ -20,12 +20,15 @@ export class ParticipantContract {
   readonly ledger: Ledger;
   readonly #config: ParticipantConfig;
   readonly #node: NodeDriver<ParticipantMessage>;
+  /** Whether p1 must ask about the transactions that it is in doubt about. */
+  readonly #inquires: boolean;
   /** The transactions that were in doubt across a restart, and whose Commit no disk write has followed yet. */
   readonly #unapplied = new Set<ParticipantTransaction>();
   /** The transactions whose Abort has arrived since the last sync. */
   readonly #unsyncedAborts = new Set<ParticipantTransaction>();
 
-  constructor(config: ParticipantConfig, node: NodeDriver<ParticipantMessage>) {
+  constructor(config: ParticipantConfig, node: NodeDriver<ParticipantMessage>, inquires: boolean) {
+    this.#inquires = inquires;
     this.#config = config;
     this.#node = node;
     this.ledger = new Ledger(config, node);
@@ -159,10 +162,10 @@ export class ParticipantContract {
     txn.firstYes ??= { result, incarnation };
     txn.mayHavePrepareRecord = true;
     txn.abortReportsLeft++;
-    txn.timerStartMs = nowMs;
     const mayPrecedeAbort =
       txn.lastAbortMs !== undefined && txn.lastAbortMs + maxBatchMs > txn.findPrepareMs(nowMs);
     txn.doubt = mayPrecedeAbort ? "maybe" : "yes";
+    this.restartInquiries(txn);
   }
 
   #checkDecided(txn: ParticipantTransaction, outcome: Outcome): void {
@@ -249,8 +252,8 @@ export class ParticipantContract {
         `p1 ${history}, but sent ${to} an Inquire about it. Expected inquiries only while it is in doubt`,
       );
     }
-    this.#checkInquiryGap(txn, to);
     txn.lastInquiryMs.set(to, nowMs);
+    this.#expectInquiry(txn, to);
   }
 
   #checkAnswer(txn: ParticipantTransaction, to: NodeId, type: "Commit" | "Abort"): void {
@@ -271,26 +274,26 @@ export class ParticipantContract {
     txn.isRefused ||= !txn.hasReceivedAbort || txn.prepareTimes.length === 0;
   }
 
-  /** Checks that p1 is still asking everyone that it should about every in-doubt transaction. */
-  checkInquiries(): void {
-    for (const txn of this.ledger.transactions.values()) {
-      this.#checkInquiryGap(txn, txn.coordinator);
-      if (this.#config.cooperativeTermination)
-        for (const peer of txn.others) this.#checkInquiryGap(txn, peer);
-    }
+  /** Starts the wait for p1's next inquiries about a transaction, as a yes vote or a restart does. */
+  restartInquiries(txn: ParticipantTransaction): void {
+    txn.timerStartMs = this.#node.nowMs;
+    this.#expectInquiry(txn, txn.coordinator);
+    if (this.#config.cooperativeTermination) for (const peer of txn.others) this.#expectInquiry(txn, peer);
   }
 
-  #checkInquiryGap(txn: ParticipantTransaction, to: NodeId): void {
-    if (txn.doubt !== "yes") return;
+  #expectInquiry(txn: ParticipantTransaction, to: NodeId): void {
+    if (txn.doubt !== "yes" || !this.#inquires) return;
     const { retryMs } = this.#config;
-    const silentMs = this.#node.nowMs - Math.max(txn.timerStartMs, txn.lastInquiryMs.get(to) ?? 0);
-    if (silentMs <= retryMs * (to === txn.coordinator ? 1 : maxRoundsWithoutPeers) + maxBatchMs) return;
+    const sinceMs = this.#node.nowMs;
     const restart = txn.firstYes?.incarnation === this.#node.incarnation ? "" : ", restarted,";
     const role = to === txn.coordinator ? "its coordinator" : "the participant";
-    fail(
+    this.#node.expectAtPace(
+      retryMs * (to === txn.coordinator ? 1 : maxRoundsWithoutPeers),
+      () => txn.doubt !== "yes" || Math.max(txn.timerStartMs, txn.lastInquiryMs.get(to) ?? 0) > sinceMs,
       anomalies.missingInquiry.of(txn.id, to),
-      `p1 voted yes on ${txn.id}${restart} and hasn't learned the outcome, ` +
-        `but sent ${role} ${to} no Inquire for ${silentMs} ms. Expected one every ${retryMs} ms`,
+      () =>
+        `p1 voted yes on ${txn.id}${restart} and hasn't learned the outcome, but sent ${role} ${to} ` +
+        `no Inquire for ${this.#node.nowMs - sinceMs} ms. Expected one every ${retryMs} ms`,
     );
   }
 }

@@ -76,7 +76,7 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
       retryMs: options.asks === "nobody" ? neverMs : this.timeScaleMs,
       cooperativeTermination: options.asks === "everyone",
     };
-    this.#contract = new ParticipantContract(this.config, node);
+    this.#contract = new ParticipantContract(this.config, node, options.asks !== "nobody");
     this.faultWeights = { ...faultWeights[options.faults], deliver: 60 };
     const isEnabled = () => this.#transactions.length > 0;
     this.events = {
@@ -192,7 +192,7 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
   }
 
   onStart(): void {
-    for (const txn of this.#transactions) txn.timerStartMs = this.#node.nowMs;
+    for (const txn of this.#transactions) this.#contract.restartInquiries(txn);
   }
 
   onCrash(): void {
@@ -217,10 +217,6 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
       this.#node.enqueue(peer, { type: outcome === "commit" ? "Commit" : "Abort", id });
   }
 
-  check(): void {
-    if (this.#options.asks !== "nobody") this.#contract.checkInquiries();
-  }
-
   /** Checks the locks, finishes every transaction, and checks that duplicates of the old messages change nothing. */
   finish(): void {
     const { faults, asks, endsAfterVotes } = this.#options;
@@ -230,7 +226,6 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
     if (faults === "crashes" && this.#random.chance(0.5)) this.#node.crash();
     if (asks !== "nobody")
       this.#node.runOutage(this.timeScaleMs * (asks === "everyone" ? maxRoundsWithoutPeers + 1 : 2));
-    this.check();
     for (const account of this.accounts.slice(0, 4)) this.probe([account]);
     this.#finishAll();
     this.probe(this.accounts);
@@ -257,10 +252,11 @@ export class ParticipantModel implements NodeModel<ParticipantMessage> {
       // Nobody volunteers an outcome, so p1 must ask about everything that it is in doubt about.
       for (const txn of unfinished) txn.outcome ??= txn.firstYes ? "commit" : "abort";
       node.runHealthy(this.timeScaleMs + 4 * maxBatchMs);
-      this.check();
       for (const txn of unfinished) {
         txn.isSilentAfterCrash =
           txn.doubt === "maybe" && txn.hasReceivedAbort && txn.abortRecord !== "synced";
+        // No deadline covers a transaction that p1 only may be in doubt about, so it may still be backing off.
+        if (txn.doubt === "maybe" && !txn.isSilentAfterCrash) this.sendOutcome(txn, "abort");
         txn.doubt = "no";
       }
     }

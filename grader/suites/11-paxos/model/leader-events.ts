@@ -109,11 +109,11 @@ export class LeaderEvents {
     const node = this.#node;
     const chosen = node.network.delivered.find(({ to, message }) => to === "l1" && message.type === "Chosen");
     node.network.inFlight.length = 0;
-    for (let i = 0; i < 5; i++) {
+    node.runBusy(() => {
       this.#propose();
       if (chosen) node.transmit(chosen);
-      node.runHealthy(this.#config.retryMs / 2);
-    }
+      node.runHealthy(2 * maxBatchMs);
+    });
   }
 
   /** Checks that l1 can take over and get a command chosen with the help of a bare quorum. */

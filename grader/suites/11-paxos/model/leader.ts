@@ -257,7 +257,7 @@ export class LeaderModel implements NodeModel<LeaderMessage> {
       phase.quorumMs !== undefined ||
       this.rules.learnable.has(slot ?? 0);
     // A timer that all slots share may skip the youngest, so allow two periods.
-    this.#node.expectWithin(
+    this.#node.expectAtPace(
       2 * retryMs,
       () => isOver() || findNeglected() === undefined,
       anomalies.missingRetry.of("l1", formatBallot(record.ballot)),

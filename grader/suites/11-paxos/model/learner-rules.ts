@@ -98,7 +98,7 @@ export class LearnerRules {
     const periodMs = this.#catchUpMs;
     if (periodMs === undefined) return;
     const since = this.#sendCount;
-    this.#node.expectWithin(
+    this.#node.expectAtPace(
       2 * periodMs,
       () => (this.#lastSent.get(`${peer} CatchUp`) ?? 0) > since,
       anomalies.missingCatchUp.of("l1", peer),

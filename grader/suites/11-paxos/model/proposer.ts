@@ -48,7 +48,7 @@ export class ProposerModel
     ...(this.options.crashes ? {} : { crash: 0, crashInHandler: 0 }),
   };
   readonly retries = {
-    withinMs: 2 * this.#config.retryMs,
+    paceMs: 2 * this.#config.retryMs,
     anomaly: anomalies.missingRetry.of(this.self),
     describeWork: () => (this.#hasProposed && this.#chosenCount === 0 ? "its proposal" : undefined),
   };
@@ -111,7 +111,7 @@ export class ProposerModel
     if (effect === "nothing" || !record || this.#chosenCount > 0) return;
     const name = formatBallot(record.ballot);
     const expect = (ms: number, isMet: () => boolean, anomaly: Anomaly, text: string) =>
-      this.node.expectWithin(
+      this.node.expectAtPace(
         ms,
         () => this.#chosenCount > 0 || isMet(),
         anomaly,
@@ -174,7 +174,7 @@ export class ProposerModel
   #expectProgress(): void {
     const progress = ++this.#progress;
     const maxMs = 2 * this.#config.retryMs;
-    this.node.expectWithin(
+    this.node.expectAtPace(
       maxMs,
       () => this.#progress > progress || this.#chosenCount > 0 || !this.rules.isActive(this.rules.latest),
       anomalies.missingRetry.of("p1"),

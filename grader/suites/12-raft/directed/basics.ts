@@ -1,6 +1,6 @@
 /* Short runs for single steps of 12.2 to 12.7. None needs the code of a later step, such as that which commits entries. */
 
-import { assertThat } from "#engine/testkit/index.ts";
+import { assertThat, awaitPace } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
 import { getEndIndex, getLastEntry } from "../model/logs.ts";
@@ -204,11 +204,13 @@ export function proposeFirstEntry(scene: RaftScene): void {
   scene.replicateTo("n2");
   scene.propose();
   scene.awaitHeartbeat();
-  assertThat(
+  const isSent = () =>
     scene.node.network.inFlight.some(
       ({ to, message }) => to === "n2" && message.type === "AppendEntries" && message.entries.length > 0,
-    ),
-    anomalies.delayedRequest.of(self, "n2"),
+    );
+  assertThat(
+    awaitPace(scene.node, scene.state.config.heartbeatMs, isSent),
+    anomalies.stalledReplication.of(self, "n2"),
     `${self} appended entry 1. Expected it to send n2 that entry, but its requests to n2 had no entries`,
   );
 }
@@ -270,7 +272,7 @@ export function acknowledgeLate(scene: RaftScene): void {
   const expected = state.log.entries.length;
   const actual = state.cluster.getPeer(straggler).log.length;
   assertThat(
-    actual === expected || !state.isLeading,
+    actual === expected || !scene.model.contract.leader?.isActive,
     anomalies.stalledReplication.of(self, straggler),
     `${straggler} keeps answering ${self}'s requests. Expected it to have the log through entry ${expected} by now, ` +
       `but it has ${actual} entries`,

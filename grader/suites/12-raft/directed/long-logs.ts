@@ -3,7 +3,7 @@
 import { createMany, largeCount, vary } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
 import type { RaftServerModel } from "../model/server.ts";
-import type { RaftScene } from "./scene.ts";
+import { type RaftScene, straggler } from "./scene.ts";
 
 /** Has a peer lead and append many commands, after a change of membership if there are any. */
 function leadWithLongLog({ rivals, state }: RaftServerModel) {
@@ -41,6 +41,27 @@ export function inheritLongLog(model: RaftServerModel): void {
   actions.commitCommand();
 }
 
+/** Has a follower reject one request after another, each time with a hint that backs up by a single entry. */
+export function repairLongDivergence(scene: RaftScene): void {
+  const { node, state } = scene;
+  const entryCount = 40;
+  scene.run.step(
+    `n1 won an election with ${entryCount} entries, and ${straggler} rejected them one at a time`,
+  );
+  scene.extend(scene.elect(), entryCount);
+  scene.sendEntries(scene.rival, 0);
+  scene.awaitReports();
+  scene.win();
+  for (let round = 0; round < entryCount && state.isLeading; round++) {
+    const request = node.network.inFlight.splice(0).findLast(({ to }) => to === straggler)?.message;
+    if (request?.type !== "AppendEntries" || request.prevLogIndex === 0) return;
+    const { term, prevLogIndex } = request;
+    const hintIndex = prevLogIndex - 1;
+    node.deliver(straggler, { type: "AppendEntriesReply", term, success: false, matchIndex: 0, hintIndex });
+    scene.awaitReports();
+  }
+}
+
 /** Has the server lead while nobody replies, with a command that has yet to reach any follower. */
 export function leadThroughLongOutage({ actions, state }: RaftServerModel): void {
   actions.propose(1);
@@ -55,7 +76,8 @@ export function replicateBacklog({ actions, state }: RaftServerModel): void {
   actions.commitCommand();
   for (let i = 0; i < largeCount; i++) {
     node.deliver(app, { type: "Propose", command: vary(`c${i}`) });
-    if (i % 20 === 0) actions.pause();
+    // All of this takes less than an election timeout, after which the leader could step down.
+    if (i % 200 === 0) actions.pause();
     node.network.inFlight.length = 0;
   }
   actions.pause();

@@ -21,6 +21,9 @@ export const straggler = "n5";
 /** The servers outside the initial configuration. */
 export const outsiders = ["n6", "n7"] as const;
 
+/** A script may leave a leader without replies for several heartbeats, which must not be a reason for it to step down. */
+const patientElections = { electionMinMs: 1500, electionMaxMs: 2100 };
+
 /** The ways in which a run can differ from the usual one, which has five members and checks no costs. */
 export interface RaftSceneOptions {
   readonly members?: readonly NodeId[];
@@ -47,7 +50,7 @@ export class RaftScene {
   ) {
     const options = {
       through,
-      config: { members, ...slowTiming },
+      config: { members, ...slowTiming, ...(through !== "preVote" && patientElections) },
       hasDistinctStates: true,
       gradesFlowControl,
       checksDiskUse,

@@ -41,6 +41,8 @@ export class LeaderRules implements OwnTerm {
   /** The last times at which CheckQuorum allowed the leader to step down, and at which it showed that it hadn't. */
   #doubtMs = Number.NEGATIVE_INFINITY;
   #lastSendMs: number;
+  /** The time at which the latest such doubt began. */
+  #quorumEndMs = Number.NEGATIVE_INFINITY;
 
   constructor(state: ServerState, term: number, log: WholeLog, onNewEntry: (entry: Entry) => void) {
     this.#state = state;
@@ -60,6 +62,13 @@ export class LeaderRules implements OwnTerm {
   /** Whether the term is over, and the server can't still be holding anything from it in a batch. */
   get hasEnded(): boolean {
     return this.isOver && !this.#state.hasJustLeft(this.term);
+  }
+
+  /** Whether the server is the leader, or could have stepped down for lack of replies but is still sending requests. */
+  get isActive(): boolean {
+    const { isLeading, maxTerm, node, config } = this.#state;
+    const isSending = node.nowMs - this.#lastSendMs <= config.heartbeatMs + lagMs;
+    return !this.isOver && maxTerm <= this.term && (isLeading || isSending);
   }
 
   #getFollower(id: NodeId): FollowerProgress {
@@ -266,13 +275,17 @@ export class LeaderRules implements OwnTerm {
     // The deadlines and the settled replies change only with the time.
     const isLater = nowMs > this.#updatedMs;
     this.#updatedMs = nowMs;
-    if (isLater && state.config.preVote) this.#checkQuorum();
+    if (isLater) this.#checkQuorum();
     const mayLackQuorum = this.#doubtMs + lagMs >= this.#lastSendMs;
     const isLeaving = !this.members.includes(self);
-    this.mayBeOver = mayLackQuorum || (isLeaving && state.maxCommit >= this.#configurationIndex);
+    const mayHaveLeft = isLeaving && state.maxCommit >= this.#configurationIndex;
+    this.mayBeOver = mayLackQuorum || mayHaveLeft;
     if (!isLater) return;
     if (!mayLackQuorum && state.maxTerm <= this.term) this.#updateMinCommit(isLeaving);
-    if (state.isLeading) for (const follower of this.#followers.values()) follower.checkDue(this.term);
+    // The server was certainly the leader until it could have stepped down, and whenever it has sent a request since.
+    const sureMs = mayLackQuorum ? Math.max(this.#quorumEndMs, this.#lastSendMs - lagMs) : nowMs;
+    if (this.isOver || mayHaveLeft || state.maxTerm > this.term) return;
+    for (const follower of this.#followers.values()) follower.checkDue(this, sureMs);
   }
 
   #updateMinCommit(isLeaving: boolean): void {
@@ -293,8 +306,19 @@ export class LeaderRules implements OwnTerm {
     const { nowMs } = node;
     const findQuorumMs = (members: readonly NodeId[], field: "repliedMs" | "rememberedMs") =>
       findMajorityValue(members, (id) => (id === self ? nowMs : this.#getFollower(id)[field]));
-    for (const members of new Set([this.members, ...logs.map(({ configuration }) => configuration.members)]))
-      if (nowMs - findQuorumMs(members, "rememberedMs") > config.electionMaxMs - lagMs) this.#doubtMs = nowMs;
+    // Part 12.7 prescribes the timeout. Without it, a leader that steps down may use any election timeout.
+    const timeoutMs = (config.preVote ? config.electionMaxMs : config.electionMinMs) - lagMs;
+    let endMs = findQuorumMs(this.members, "rememberedMs") + timeoutMs;
+    for (const { configuration } of logs) {
+      if (configuration.members !== this.members)
+        endMs = Math.min(endMs, findQuorumMs(configuration.members, "rememberedMs") + timeoutMs);
+    }
+    if (nowMs > endMs) {
+      const wasInDoubt = this.#doubtMs + lagMs >= this.#lastSendMs;
+      this.#quorumEndMs = wasInDoubt ? Math.min(this.#quorumEndMs, endMs) : endMs;
+      this.#doubtMs = nowMs;
+    }
+    if (!config.preVote) return;
     const silentMs = nowMs - Math.max(this.#configuredMs, findQuorumMs(this.members, "repliedMs"));
     if (silentMs > 2 * config.electionMaxMs + lagMs)
       this.#end(

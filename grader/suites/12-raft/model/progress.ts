@@ -1,4 +1,4 @@
-import { fail, maxBatchMs } from "#engine/testkit/index.ts";
+import { fail, failPace, maxBatchMs } from "#engine/testkit/index.ts";
 import type { MessageCitation, NodeId } from "#lib/sim";
 import type {
   AppendEntries,
@@ -40,6 +40,8 @@ export class FollowerProgress {
   /** The lowest `prevLogIndex` that rejections can explain, until something is acknowledged. */
   #lowestGuess = Number.POSITIVE_INFINITY;
   #due: DueRequest | undefined;
+  /** The last heartbeat that was late, and that the run therefore waits for. */
+  #lateDue: DueRequest | undefined;
   #lastRequest: AppendEntries | InstallSnapshot | undefined;
   #isAwaitingReply = false;
   #wasRejected = false;
@@ -99,20 +101,29 @@ export class FollowerProgress {
       this.#expectRequest(maxBatchMs, `it appended entry ${index} with no request outstanding`, index);
   }
 
-  checkDue(term: number): void {
-    if (!this.#due || this.joinedMs === undefined) return;
-    const { sinceMs, withinMs, cause, citations } = this.#due;
-    const elapsedMs = this.#state.node.nowMs - sinceMs;
+  /** Checks the request that is due, as of `nowMs`, the last time at which the server was certainly the leader. */
+  checkDue(leader: { readonly term: number; readonly isActive: boolean }, nowMs: number): void {
+    const due = this.#due;
+    if (!due || this.joinedMs === undefined) return;
+    const { sinceMs, withinMs, cause, citations } = due;
+    const elapsedMs = nowMs - sinceMs;
     if (elapsedMs <= withinMs + lagMs) return;
-    const [anomaly, limit] =
-      withinMs > lagMs
-        ? [anomalies.missedHeartbeat, `within heartbeatMs = ${withinMs} ms`]
-        : [anomalies.delayedRequest, "right away"];
-    fail(
-      anomaly.citing(...citations).of(self, this.#id),
-      `${self} leads term ${term}, and at ${sinceMs} ms ${cause}. ` +
-        `Expected it to send ${this.#id} its next request ${limit}, got none in ${elapsedMs} ms`,
-    );
+    const state = this.#state;
+    const isHeartbeat = withinMs > lagMs;
+    const anomaly = (isHeartbeat ? anomalies.missedHeartbeat : anomalies.delayedRequest)
+      .citing(...citations)
+      .of(self, this.#id);
+    const text =
+      `${self} leads term ${leader.term}, and at ${sinceMs} ms ${cause}. Expected it to send ${this.#id} its next request ` +
+      `${isHeartbeat ? `within heartbeatMs = ${withinMs} ms` : "right away"}, got none in ${elapsedMs} ms`;
+    // A member that is answering will soon start an election. One that is silent may be down, so the leader may back off.
+    const isHarmful = !this.#isAwaitingReply && elapsedMs > state.config.electionMinMs - 3 * lagMs;
+    if (!isHeartbeat || isHarmful) fail(anomaly, text);
+    if (state.setup.gradesMinorRules) failPace(anomaly, text);
+    if (due === this.#lateDue) return;
+    this.#lateDue = due;
+    const isMet = () => this.#due !== due || this.joinedMs === undefined || !leader.isActive;
+    state.node.expectAtPace(withinMs - elapsedMs, isMet, anomaly, () => text);
   }
 
   /** Records a reply from the current term, and returns whether it may give the leader something to do. */

@@ -120,7 +120,7 @@ export function drawSetup(random: Choices, options: RaftModelOptions): RaftSetup
     ...options,
     has,
     gradesFlowControl:
-      options.gradesFlowControl || options.gradesMinorRules || (has.batching && !has.preVote),
+      options.gradesFlowControl || options.gradesMinorRules || options.through === "batching",
     config: {
       ...random.pick(timings),
       maxEntries: has.batching ? random.pick([2, 1, 3, 10]) : 1_000_000,

@@ -381,7 +381,7 @@ export class LockWorkerModel extends ModelBase<Exercise, LockMessage> implements
 
   #expectRequest(facts: AppendFacts): void {
     const count = ++this.#requestCount;
-    this.node.expectWithin(
+    this.node.expectAtPace(
       this.config.retryMs,
       () => this.#requestCount > count || facts.finishedAtMs !== undefined,
       anomalies.stuckWorker.of(facts.key),
@@ -392,7 +392,7 @@ export class LockWorkerModel extends ModelBase<Exercise, LockMessage> implements
 
   #expectRenewal(facts: AppendFacts, token: number): void {
     const count = ++this.#renewalCount;
-    this.node.expectWithin(
+    this.node.expectAtPace(
       this.config.retryMs,
       () => this.#renewalCount > count || facts.finishedAtMs !== undefined || facts.fencedAtMs.has(token),
       anomalies.missedRenewal.of(facts.key),

@@ -232,7 +232,7 @@ export class GatewayContract {
     ...subjects: (Key | Timestamp)[]
   ): void {
     const { retryMs } = this.#peers.config;
-    this.#node.expectWithin(
+    this.#node.expectAtPace(
       2 * retryMs,
       isSettled,
       anomalies.missingRetransmission.of(...subjects),

@@ -107,7 +107,7 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
     this.faultWeights = { ...enabled, ...(locks && { clockJump: 0 }) };
     const describeWork = () => this.contract.active[0]?.requestId;
     this.retries = {
-      withinMs: lockTtlMs + 2 * retryMs,
+      paceMs: lockTtlMs + 2 * retryMs,
       anomaly: anomalies.missingRetransmission,
       describeWork,
     };

@@ -235,7 +235,7 @@ export class ReaderModel
     text: string,
   ): void {
     const { seq } = record.request;
-    this.node.expectWithin(
+    this.node.expectAtPace(
       ms,
       () => !this.#isPending(record) || isMet(),
       anomaly.of(seq),
@@ -304,7 +304,7 @@ export class ReaderModel
       );
     this.#checkRetryRate(`ReadIndex ${seq}`, transmission.count, transmission.firstMs);
     const findWaiting = () => waiting.find((other) => this.#isPending(other) && other.selectCount === 0);
-    this.node.expectWithin(
+    this.node.expectAtPace(
       this.#config.retryMs,
       () => this.#readIndexCount > number || !findWaiting(),
       anomalies.missingRetry,

@@ -167,7 +167,7 @@ export class ColumnStoreModel
 
   #expectFetch(ms: number, text: string): void {
     const count = this.#fetchCount;
-    this.node.expectWithin(
+    this.node.expectAtPace(
       ms,
       () => this.#fetchCount > count,
       anomalies.missingFetch.of("col"),

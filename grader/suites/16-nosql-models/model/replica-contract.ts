@@ -1,4 +1,4 @@
-import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
+import { fail, failPace, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { pluralize } from "#lib/text";
 import { formatMessage, formatValue } from "#lib/trace";
@@ -213,13 +213,20 @@ export class ReplicaContract {
 
   #checkOfferInterval(peer: NodeId, replica: ReplicaPeer): void {
     const dueMs = this.node.nowMs - this.syncMs - lagMs;
-    const missing = replica.lastOfferMs < dueMs && this.findUnreplicated(replica, dueMs - lagMs);
-    if (missing)
-      fail(
-        anomalies.strandedRevision.of(peer, missing.id, missing.revisionId),
-        `n1 accepted ${formatRef(missing)}, which ${peer} lacks, but n1 sent it no Changes for ` +
-          `${this.node.nowMs - replica.lastOfferMs} ms. Expected an offer every ${this.syncMs} ms`,
-      );
+    const { lastOfferMs } = replica;
+    const missing = lastOfferMs < dueMs && this.findUnreplicated(replica, dueMs - lagMs);
+    if (!missing) return;
+    const text =
+      `n1 accepted ${formatRef(missing)}, which ${peer} lacks, but n1 sent it no Changes for ` +
+      `${this.node.nowMs - lastOfferMs} ms. Expected an offer every ${this.syncMs} ms`;
+    const anomaly = anomalies.strandedRevision.of(peer, missing.id, missing.revisionId);
+    if (this.node.gradesMinorRules) failPace(anomaly, text);
+    this.node.expectAtPace(
+      lastOfferMs + this.syncMs - this.node.nowMs,
+      () => replica.lastOfferMs !== lastOfferMs || !this.findUnreplicated(replica, dueMs - lagMs),
+      anomaly,
+      () => text,
+    );
   }
 
   check(): void {

@@ -1,6 +1,7 @@
 import {
   assertEqual,
   assertThat,
+  awaitPace,
   type CrashWorkload,
   checkCrashSweep,
   fail,
@@ -249,7 +250,7 @@ export function checkLongOutage(work: Exercise): void {
   for (let round = 1; round <= largeCount; round++) {
     if (round === largeCount - 5) harness.node.clockErrorMs = 0;
     const startMs = harness.node.nowMs;
-    harness.node.advance(2 * config.retryMs);
+    awaitPace(harness.node, config.retryMs, () => harness.node.sent.some(({ to }) => to === config.old));
     if (harness.takeRequests().length === 0)
       fail(
         anomalies.noRetransmission.of("g1"),

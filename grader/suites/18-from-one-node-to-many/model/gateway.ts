@@ -38,6 +38,7 @@ export class GatewayModel
   readonly self = "g1";
   readonly peers: readonly NodeId[];
   readonly timeScaleMs: number;
+  readonly busyEvents = ["get"];
   readonly events;
   readonly faultWeights;
   readonly #config: GatewayConfig;

@@ -121,7 +121,7 @@ export class StoreCalls {
   #expectRetransmission(call: StoreCall): void {
     const { sendCount } = call;
     const maxMs = 2 * this.#retryMs;
-    this.#node.expectWithin(
+    this.#node.expectAtPace(
       maxMs,
       () =>
         call.sendCount > sendCount ||
