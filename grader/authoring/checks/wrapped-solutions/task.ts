@@ -6,13 +6,14 @@ import { runTest } from "#engine/runner/worker/test-outcome.ts";
 import { setInstanceWrapper } from "#engine/testkit/context/module-instances.ts";
 import { reportProgress } from "#engine/testkit/context/progress.ts";
 import { defaultSeed, setSettings } from "#engine/testkit/context/settings.ts";
+import { addBackoff } from "./backoff.ts";
 import { addBatching, type batchingStyles } from "./batching.ts";
 import { LookupTable } from "./lookup-table.ts";
 
 /** A request to run one part's tests on a wrapped version of the solution. */
 export interface WrappedRun {
   readonly part: string;
-  readonly wrapper: keyof typeof batchingStyles | "lookup table";
+  readonly wrapper: keyof typeof batchingStyles | "backoff" | "lookup table";
   /** The key to grade with. Without one, the default seed is used. */
   readonly seedKey?: SeedKey;
   readonly runs: number;
@@ -40,6 +41,7 @@ export const wrappedSolutionTask = defineTask<WrappedRun, Outcomes>(
       }
       return outcomes;
     };
+    if (wrapper === "backoff") return await runTests(addBackoff, seedKey);
     if (wrapper !== "lookup table")
       return await runTests((exports) => addBatching(exports, wrapper, exempt), seedKey);
     const table = new LookupTable();
