@@ -15,6 +15,20 @@ import { baseConfig, formatEntry, formatReply, formatRow, makeRow, rowsEqual } f
 const exercise: Exercise = work;
 const { Replica } = exercise;
 
+/** Overlaps two Deletes that n3 doesn't answer. Their timeout leaves room for any backoff. */
+function checkDeleteRetries(): void {
+  const keys = [vary("x"), vary("z")];
+  const n1 = startNode(exercise, {}, "n1");
+  for (const key of keys) {
+    n1.submit("Delete", key);
+    n1.run(["n2"], operationMs);
+  }
+  for (const key of keys) {
+    const situation = `n2 has acknowledged n1's ReplicaWrite for delete ${key}, but n3 hasn't, and needs it even after the reply`;
+    for (let i = 0; i < 8; i++) assertRetried(n1, ["n3"], "ReplicaWrite", key, situation);
+  }
+}
+
 describe("Step 1: A delete is a write", () => {
   test("a deleted key reads as null, even from a quorum in which one replica still has the value", () => {
     const live = makeRow(vary("x"), 9, "n2", vary("v1"));
@@ -72,14 +86,9 @@ describe("Step 1: A delete is a write", () => {
 
 describe("Step 2: Reach every replica", () => {
   test("a delete writes a tombstone, and retries until every replica has it", () => {
-    const x = vary("x");
-    const n1 = startNode(exercise, {}, "n1");
-    n1.submit("Delete", x);
-    n1.run(["n2"], operationMs);
-    const situation = `n2 has acknowledged n1's ReplicaWrite for delete ${x}, but n3 hasn't, and needs it even after the reply`;
-    for (let i = 0; i < 8; i++) assertRetried(n1, ["n3"], "ReplicaWrite", x, situation);
     checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1 }, 20);
     checkReplicaRun(exercise, { deletes: 1 }, (scripts) => scripts.overlapDeletes());
+    checkDeleteRetries();
   });
 
   test("a purge waits for a replica that is slow to acknowledge the delete", () => {
