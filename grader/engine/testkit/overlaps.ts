@@ -6,8 +6,7 @@
  */
 
 import { app, type Effect } from "#lib/sim";
-import type { HandlerEffects } from "./crash-hooks.ts";
-import type { WorkloadCrash } from "./crash-points.ts";
+import type { HandlerEffects, WorkloadCrash } from "./crash-points.ts";
 import type { Envelope } from "./model-network.ts";
 import type { NodeDriver } from "./node-driver.ts";
 import { maxBatchMs } from "./node-model.ts";

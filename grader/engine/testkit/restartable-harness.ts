@@ -6,7 +6,7 @@ import {
   type SentMessage,
   type SurvivingWrites,
 } from "#lib/sim";
-import type { CrashHooks } from "./crash-hooks.ts";
+import type { CrashHooks } from "./crash-points.ts";
 import { maxBatchMs } from "./node-model.ts";
 
 /**

@@ -142,7 +142,8 @@ export function checkRetryClock(work: Exercise): void {
       // Giving up early is a mistake of the next step, which reports it.
       n6.awaitRetry(() => n6.listSent("ReplicaRead").length > count || n6.findReply(id) !== undefined),
       anomalies.missingRetry.of(x),
-      `nobody has answered n6's Get of ${x}, and ctx.now jumped ${direction} an hour. Expected a retry every ${retryMs} ms, got none for ${n6.node.nowMs} ms`,
+      `nobody has answered n6's Get of ${x}, and ctx.now jumped ${direction} an hour. ` +
+        `Expected a retry every ${retryMs} ms, got none for ${n6.node.nowMs} ms`,
     );
   }
 }

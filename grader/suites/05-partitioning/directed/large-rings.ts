@@ -31,7 +31,9 @@ export async function checkLargeRings(work: Exercise): Promise<void> {
   const forward = listOwners(work, nodes, keys, leaving);
   const backward = listOwners(work, nodes.toReversed(), keys);
   if (!forward || !backward) return;
-  const setup = `${nodes.join(", ")} joined a ring in that order, with ${formatNumber(virtualNodes)} tokens each, so that a few tokens collide`;
+  const setup =
+    `${nodes.join(", ")} joined a ring in that order, ` +
+    `with ${formatNumber(virtualNodes)} tokens each, so that a few tokens collide`;
   const assertAgree = (owners: readonly unknown[], expected: readonly unknown[], history: string) => {
     const index = owners.findIndex((owner, i) => owner !== expected[i]);
     const text = `${setup}. The owner of ${keys[index]}, ${history}`;

@@ -1,4 +1,3 @@
-import { maxBatchMs } from "#engine/testkit/node-model.ts";
 import type { ExploreOptions, NamedExploration, SearchSituation } from "#lib/explore";
 import type { AnyNode, Context, NodeId } from "#lib/sim";
 import type { Exercise, Submit, Work } from "#protocol/10-two-phase-commit";
@@ -88,7 +87,7 @@ export function buildModel({ Coordinator, Participant }: NodeClasses, model: Mod
     ...(hasReader && { clients: { x: () => new ReaderClient() as AnyNode } }),
     requests: { c: [buildTransfer(participants, lastVotesNo)] },
     budgets: [{ crashes }],
-    timerLimits: { maxBatchMs, maxIdleMs: 2 * timeouts.voteTimeoutMs },
+    timerLimits: { maxBatchMs: 5, maxIdleMs: 2 * timeouts.voteTimeoutMs },
     situation: describeSituation(model),
     invariants: [atomicity(), unanimity(participants), ...(hasReader ? [readerIsolation(reader)] : [])],
   };

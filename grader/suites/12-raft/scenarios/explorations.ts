@@ -1,4 +1,3 @@
-import { maxBatchMs } from "#engine/testkit/node-model.ts";
 import type { ExploreOptions, NamedExploration, PathStep, SearchSituation } from "#lib/explore";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { AppendEntries, Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
@@ -33,7 +32,7 @@ export function buildExploration({ Raft }: Work, model: ModelConfig): ExploreOpt
     requests: Object.fromEntries(requests),
     budgets: [...three.map((node, i) => ({ timers: timers[i] as number, node })), { crashes }],
     invariants: messageInvariants(),
-    timerLimits: { maxBatchMs, maxIdleMs: 2 * config.electionMaxMs },
+    timerLimits: { maxBatchMs: 5, maxIdleMs: 2 * config.electionMaxMs },
     ...(prefix && { prefix: { choose: createChooser(prefix), dropMessages: true } }),
   };
 }
