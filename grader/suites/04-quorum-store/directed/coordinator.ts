@@ -5,7 +5,7 @@
 import { assertThat, checkCrashSweep, getGraceMs, vary } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { joinWords } from "#lib/text";
-import type { Exercise, ReplicaConfig } from "#protocol/04-quorum-store";
+import type { Exercise, ReplicaConfig, Reply } from "#protocol/04-quorum-store";
 import { slackMs } from "../model/setup.ts";
 import { anomalies } from "../rules.ts";
 import {
@@ -28,9 +28,11 @@ export function startNode(work: Exercise, config: Partial<ReplicaConfig> = {}, s
   return new ReplicaHarness(work.Replica, { ...baseConfig, timeoutMs: patientTimeoutMs, ...config }, self);
 }
 
-/** Checks that the only request of a run has had exactly one reply. */
-function assertOneReply(node: ReplicaHarness, key: string, situation: string): void {
-  const replies = node.allSent.flatMap(({ to, message }) => (to === app ? message : []));
+/** Checks that the only request of a run, or the one with this ID, has had exactly one reply. */
+function assertOneReply(node: ReplicaHarness, key: string, situation: string, id?: number): void {
+  const replies = node.allSent
+    .flatMap(({ to, message }) => (to === app ? (message as Reply) : []))
+    .filter((reply) => reply.id === (id ?? reply.id));
   assertThat(
     replies.length > 0,
     anomalies.stalledOperation.of(key),
@@ -207,7 +209,7 @@ export function checkRetries(work: Exercise): void {
   const x = vary("x");
   for (const type of ["Get", "Put"] as const) {
     const n6 = startNode(work);
-    n6.submit(type, x, "v1");
+    const id = n6.submit(type, x, "v1");
     const phases = type === "Get" ? (["ReplicaRead"] as const) : (["ReplicaRead", "ReplicaWrite"] as const);
     for (const phase of phases) {
       n6.answer(["n2"], phase, x);
@@ -216,7 +218,12 @@ export function checkRetries(work: Exercise): void {
       assertOneVersion(n6, situation);
       n6.answer(["n3"], phase, x);
     }
-    assertOneReply(n6, x, `W = R = 2. n2 answered n6's ${type} of ${x} promptly, and n3 many retries later`);
+    assertOneReply(
+      n6,
+      x,
+      `W = R = 2. n2 answered n6's ${type} of ${x} promptly, and n3 many retries later`,
+      id,
+    );
   }
 }
 

@@ -27,8 +27,9 @@ const maxStepsPerToken = 150;
 export async function checkLargeRings(work: Exercise): Promise<void> {
   if (!(await isFastEnough())) return;
   const keys = createMany((i) => `k${i}`, keyCount);
-  const [leaving, ...staying] = nodes as [string, ...string[]];
-  const forward = listOwners(work, nodes, keys, leaving);
+  const canRemove = await removesInLinearTime();
+  const leaving = nodes.slice(0, 2);
+  const forward = listOwners(work, nodes, keys, canRemove ? leaving : []);
   const backward = listOwners(work, nodes.toReversed(), keys);
   if (!forward || !backward) return;
   const setup =
@@ -40,12 +41,12 @@ export async function checkLargeRings(work: Exercise): Promise<void> {
     assertEqual(owners[index], expected[index], anomalies.tokenCollision.of(keys[index]), text);
   };
   assertAgree(forward.before, backward.before, "which must be the same as if they had joined in reverse");
-  const without = listOwners(work, staying, keys);
+  const without = canRemove && listOwners(work, nodes.slice(2), keys);
   if (without)
     assertAgree(
       forward.after,
       without.before,
-      `after ${leaving} has left, which must be as if it had never joined`,
+      `after ${leaving.join(" and ")} have left, which must be as if they had never joined`,
     );
 }
 
@@ -64,12 +65,31 @@ async function isFastEnough(): Promise<boolean> {
   return steps <= maxStepsPerToken * trialSize * nodes.length;
 }
 
-/** Lists the owners before and after a node leaves. Returns nothing if the ring can't be this large, which is allowed. */
+/** A ring that removes its tokens one by one is correct, but would take minutes. Four times the tokens cost it 16 times the steps. */
+async function removesInLinearTime(): Promise<boolean> {
+  let steps: number[] = [];
+  await measureCost<Exercise>(
+    "05",
+    ({ createRing }, countSteps) => {
+      steps = [250, 1_000].map((size) => {
+        const ring = createRing(size);
+        for (const node of nodes) countSteps(() => ring.add(node));
+        countSteps(() => ring.owner("k0"));
+        return countSteps(() => ring.remove(nodes[0] as string));
+      });
+    },
+    { chargesMoves: true },
+  );
+  const [small = 0, large = 0] = steps;
+  return large <= 6 * small;
+}
+
+/** Lists the owners before and after some nodes leave. Returns nothing if the ring can't be this large, which is allowed. */
 function listOwners(
   { createRing }: Exercise,
   joined: readonly string[],
   keys: readonly string[],
-  leaving?: string,
+  leaving: readonly string[] = [],
 ): { before: unknown[]; after: unknown[] } | undefined {
   try {
     const ring = createRing(virtualNodes);
@@ -86,9 +106,12 @@ function listOwners(
         return callEach(ring.owner, keys.slice(i * batchSize, (i + 1) * batchSize), ring);
       }, keyCount / batchSize).flat();
     const before = lookUpAll();
-    if (leaving === undefined) return { before, after: before };
-    resetStepBudget();
-    ring.remove(leaving);
+    if (leaving.length === 0) return { before, after: before };
+    for (const node of leaving) {
+      reportProgress(`${node} was removed from a large ring`);
+      resetStepBudget();
+      ring.remove(node);
+    }
     return { before, after: lookUpAll() };
   } catch {
     takeRunaway();

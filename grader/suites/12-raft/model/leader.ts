@@ -43,6 +43,8 @@ export class LeaderRules implements OwnTerm {
   #lastSendMs: number;
   /** The time at which the latest such doubt began. */
   #quorumEndMs = Number.NEGATIVE_INFINITY;
+  /** Until this time the replies so far rule out a doubt, which saves looking for one. */
+  #quorumHoldsUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(state: ServerState, term: number, log: WholeLog, onNewEntry: (entry: Entry) => void) {
     this.#state = state;
@@ -81,6 +83,7 @@ export class LeaderRules implements OwnTerm {
       if (!members.includes(id) && this.members.includes(id)) follower.leave();
     }
     this.members = members;
+    this.#quorumHoldsUntilMs = Number.NEGATIVE_INFINITY;
     this.#configuredMs = this.#state.node.nowMs;
   }
 
@@ -275,7 +278,7 @@ export class LeaderRules implements OwnTerm {
     // The deadlines and the settled replies change only with the time.
     const isLater = nowMs > this.#updatedMs;
     this.#updatedMs = nowMs;
-    if (isLater) this.#checkQuorum();
+    if (isLater && (state.config.preVote || nowMs > this.#quorumHoldsUntilMs)) this.#checkQuorum();
     const mayLackQuorum = this.#doubtMs + lagMs >= this.#lastSendMs;
     const isLeaving = !this.members.includes(self);
     const mayHaveLeft = isLeaving && state.maxCommit >= this.#configurationIndex;
@@ -313,6 +316,7 @@ export class LeaderRules implements OwnTerm {
       if (configuration.members !== this.members)
         endMs = Math.min(endMs, findQuorumMs(configuration.members, "rememberedMs") + timeoutMs);
     }
+    this.#quorumHoldsUntilMs = endMs;
     if (nowMs > endMs) {
       const wasInDoubt = this.#doubtMs + lagMs >= this.#lastSendMs;
       this.#quorumEndMs = wasInDoubt ? Math.min(this.#quorumEndMs, endMs) : endMs;
