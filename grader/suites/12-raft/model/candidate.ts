@@ -145,7 +145,8 @@ export class CandidateRules {
     if (state.isLeading)
       fail(
         anomalies.needlessElection.of(self),
-        `${self} is the leader of term ${state.ownTerm?.term}, but it ${action}. Expected a leader to have no election timeout`,
+        `${self} is the leader of term ${state.ownTerm?.term}, but it ${action}. ` +
+          "Expected a leader that hears from a majority to stay in office, with no election timeout",
       );
     if (state.ownTerm) state.ownTerm.isOver = true;
     const isNextTerm = term > state.minTerm ? term <= state.maxTerm + 1 : state.hasJustLeft(term - 1);

@@ -44,6 +44,9 @@ export class FollowerProgress {
   #lateDue: DueRequest | undefined;
   #lastRequest: AppendEntries | InstallSnapshot | undefined;
   #isAwaitingReply = false;
+  /** The time of the oldest unanswered request, and whether any in this term has waited long enough to start a backoff. */
+  #askedMs = 0;
+  #hasBeenSilent = false;
   #wasRejected = false;
   /** The last time at which the leader had a reason to send more than heartbeats, and its requests since then. */
   #busyMs = 0;
@@ -116,8 +119,9 @@ export class FollowerProgress {
     const text =
       `${self} leads term ${leader.term}, and at ${sinceMs} ms ${cause}. Expected it to send ${this.#id} its next request ` +
       `${isHeartbeat ? `within heartbeatMs = ${withinMs} ms` : "right away"}, got none in ${elapsedMs} ms`;
-    // A member that is answering will soon start an election. One that is silent may be down, so the leader may back off.
-    const isHarmful = !this.#isAwaitingReply && elapsedMs > state.config.electionMinMs - 3 * lagMs;
+    // A member that is answering will soon start an election. One that has been silent may be down, so the leader may back off.
+    const isHarmful =
+      !this.#isAwaitingReply && !this.#hasBeenSilent && elapsedMs > state.config.electionMinMs - 3 * lagMs;
     if (!isHeartbeat || isHarmful) fail(anomaly, text);
     if (state.setup.gradesMinorRules) failPace(anomaly, text);
     if (due === this.#lateDue) return;
@@ -130,6 +134,7 @@ export class FollowerProgress {
   onReply(reply: FollowerReply, lastIndex: number): boolean {
     const state = this.#state;
     const last = this.#lastRequest;
+    this.#noteSilence();
     this.repliedMs = state.node.nowMs;
     if (this.joinedMs !== undefined) this.rememberedMs = this.repliedMs;
     if (reply.type === "AppendEntriesReply" && !reply.success) return this.#onRejection(reply.hintIndex);
@@ -146,6 +151,11 @@ export class FollowerProgress {
     this.#wasRejected = false;
     this.maxMatch = Math.max(this.maxMatch, matchIndex);
     return isUseful;
+  }
+
+  #noteSilence(): void {
+    const { node, config } = this.#state;
+    this.#hasBeenSilent ||= this.#isAwaitingReply && node.nowMs - this.#askedMs >= config.heartbeatMs / 2;
   }
 
   #onRejection(hintIndex: number): boolean {
@@ -177,6 +187,8 @@ export class FollowerProgress {
         citations: node.citeLatest(),
       };
     this.#lastRequest = request;
+    this.#noteSilence();
+    if (!this.#isAwaitingReply) this.#askedMs = node.nowMs;
     this.#isAwaitingReply = true;
     const idleMs = node.nowMs - this.#busyMs;
     if (idleMs <= lagMs || !setup.gradesFlowControl) return;
