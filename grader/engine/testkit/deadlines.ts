@@ -1,20 +1,32 @@
-import type { Anomaly, MessageCitation } from "#lib/sim";
+/*
+ * A deadline is either a guarantee or a *pace*, which says how often a node retries, inquires or sends a heartbeat. A node
+ * that backs off misses its pace and harms no client, so the pace is a convention. It guarantees only to act in the end.
+ */
+import type { Anomaly, MessageCitation, NodeHarness } from "#lib/sim";
+import { commonAnomalies } from "../course/rules.ts";
+import { fail } from "./assert.ts";
 
 /** Something that a node must do by a certain time. */
 export interface Deadline {
-  readonly atMs: number;
+  atMs: number;
+  /** Set if this is only a pace. The node may then be this much later, at the cost of a convention. */
+  graceMs?: number;
   isMet(): boolean;
   /** A function is called when the deadline is missed, and can then name whatever is still outstanding. */
   readonly anomaly: Anomaly | (() => Anomaly);
   /** The event that started the wait. */
   readonly citations: readonly MessageCitation[];
   /** Says what happened, if the deadline is missed. */
-  describe(): string;
+  describe: () => string;
 }
 
 /** The deadlines that a node hasn't met yet. */
 export class Deadlines {
+  /** The number of times that a pace has been missed. */
+  lateCount = 0;
   #pending: Deadline[] = [];
+  /** The pending deadlines that are in their grace period. */
+  readonly #late = new Set<Deadline>();
 
   add(deadline: Deadline): void {
     this.#pending.push(deadline);
@@ -22,14 +34,34 @@ export class Deadlines {
 
   clear(): void {
     this.#pending = [];
+    this.#late.clear();
+  }
+
+  /** Turns a missed pace into a deadline at the end of its grace period. */
+  extend(deadline: Deadline, graceMs: number): void {
+    const text = `${deadline.describe()}. Waiting another ${Math.round(graceMs / 1000)} seconds didn't help`;
+    Object.assign(deadline, { atMs: deadline.atMs + graceMs, graceMs: 0, describe: () => text });
+    this.#late.add(deadline);
+    this.lateCount++;
+  }
+
+  /** Lists the deadlines that are in their grace period. */
+  listLate(): Deadline[] {
+    return [...this.#late];
+  }
+
+  /** Returns whether a deadline that was late has been met, or canceled by a crash. */
+  isOver(deadline: Deadline): boolean {
+    return !this.#late.has(deadline) || deadline.isMet();
   }
 
   postpone(ms: number): void {
-    this.#pending = this.#pending.map((deadline) => ({ ...deadline, atMs: deadline.atMs + ms }));
+    for (const deadline of this.#pending) deadline.atMs += ms;
   }
 
   removeMet(): void {
     if (this.#pending.length > 0) this.#pending = this.#pending.filter((deadline) => !deadline.isMet());
+    for (const deadline of this.#late) if (deadline.isMet()) this.#late.delete(deadline);
   }
 
   /**
@@ -45,4 +77,39 @@ export class Deadlines {
     }
     return earliest;
   }
+}
+
+/** Returns how late a node may be with something that is due every `paceMs`, before it counts as having given up. */
+export function getGraceMs(paceMs: number): number {
+  return Math.max(60_000, 100 * paceMs);
+}
+
+/**
+ * Fails a test of conventions for a missed pace.
+ *
+ * @param anomaly What never acting would be. The failure keeps its subjects and citations.
+ */
+export function failPace({ subjects, citations = [] }: Anomaly, text: string): never {
+  fail(commonAnomalies.slowPace.citing(...citations).of(...subjects), text);
+}
+
+type Timers = Pick<NodeHarness<unknown, unknown>, "nowMs" | "nextTimerMs">;
+
+/** A `NodeHarness`, or something that runs one, as a `NodeDriver` does. */
+type PacedNode = (Timers | { readonly harness: Timers }) & { advance(ms: number): unknown };
+
+/**
+ * Fires a node's timers until it has done something that is due within `paceMs`, or until the grace period is over. A model
+ * uses `NodeDriver.expectAtPace` instead.
+ *
+ * @returns Whether `isMet` holds.
+ * @example
+ * assertThat(awaitPace(node, retryMs, () => countCommits() > 1), anomalies.abandonedCommit, "c never resent its Commit");
+ */
+export function awaitPace(node: PacedNode, paceMs: number, isMet: () => boolean): boolean {
+  const harness = "harness" in node ? node.harness : node;
+  const untilMs = harness.nowMs + paceMs + getGraceMs(paceMs);
+  while (!isMet() && harness.nowMs < untilMs)
+    node.advance(Math.max(0, Math.min(harness.nextTimerMs, untilMs) - harness.nowMs));
+  return isMet();
 }

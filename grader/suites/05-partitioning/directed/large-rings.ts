@@ -27,15 +27,27 @@ const maxStepsPerToken = 150;
 export async function checkLargeRings(work: Exercise): Promise<void> {
   if (!(await isFastEnough())) return;
   const keys = createMany((i) => `k${i}`, keyCount);
-  const [forward, backward] = [nodes, nodes.toReversed()].map((joined) => listOwners(work, joined, keys));
-  const index = forward && backward ? forward.findIndex((owner, i) => owner !== backward[i]) : -1;
-  assertEqual(
-    forward?.[index],
-    backward?.[index],
-    anomalies.tokenCollision.of(keys[index]),
-    `${nodes.join(", ")} joined a ring in that order, with ${formatNumber(virtualNodes)} tokens each, so that a few tokens collide. ` +
-      `The owner of ${keys[index]}, which must be the same as if they had joined in reverse`,
-  );
+  const canRemove = await removesInLinearTime();
+  const leaving = nodes.slice(0, 2);
+  const forward = listOwners(work, nodes, keys, canRemove ? leaving : []);
+  const backward = listOwners(work, nodes.toReversed(), keys);
+  if (!forward || !backward) return;
+  const setup =
+    `${nodes.join(", ")} joined a ring in that order, ` +
+    `with ${formatNumber(virtualNodes)} tokens each, so that a few tokens collide`;
+  const assertAgree = (owners: readonly unknown[], expected: readonly unknown[], history: string) => {
+    const index = owners.findIndex((owner, i) => owner !== expected[i]);
+    const text = `${setup}. The owner of ${keys[index]}, ${history}`;
+    assertEqual(owners[index], expected[index], anomalies.tokenCollision.of(keys[index]), text);
+  };
+  assertAgree(forward.before, backward.before, "which must be the same as if they had joined in reverse");
+  const without = canRemove && listOwners(work, nodes.slice(2), keys);
+  if (without)
+    assertAgree(
+      forward.after,
+      without.before,
+      `after ${leaving.join(" and ")} have left, which must be as if they had never joined`,
+    );
 }
 
 async function isFastEnough(): Promise<boolean> {
@@ -53,12 +65,32 @@ async function isFastEnough(): Promise<boolean> {
   return steps <= maxStepsPerToken * trialSize * nodes.length;
 }
 
-/** Returns nothing if the ring can't be this large, which the stub doesn't ask for. */
+/** A ring that removes its tokens one by one is correct, but would take minutes. Four times the tokens cost it 16 times the steps. */
+async function removesInLinearTime(): Promise<boolean> {
+  let steps: number[] = [];
+  await measureCost<Exercise>(
+    "05",
+    ({ createRing }, countSteps) => {
+      steps = [250, 1_000].map((size) => {
+        const ring = createRing(size);
+        for (const node of nodes) countSteps(() => ring.add(node));
+        countSteps(() => ring.owner("k0"));
+        return countSteps(() => ring.remove(nodes[0] as string));
+      });
+    },
+    { chargesMoves: true },
+  );
+  const [small = 0, large = 0] = steps;
+  return large <= 6 * small;
+}
+
+/** Lists the owners before and after some nodes leave. Returns nothing if the ring can't be this large, which is allowed. */
 function listOwners(
   { createRing }: Exercise,
   joined: readonly string[],
   keys: readonly string[],
-): unknown[] | undefined {
+  leaving: readonly string[] = [],
+): { before: unknown[]; after: unknown[] } | undefined {
   try {
     const ring = createRing(virtualNodes);
     for (const node of joined) {
@@ -68,10 +100,19 @@ function listOwners(
       resetStepBudget();
       ring.add(node);
     }
-    return createMany((i) => {
+    const lookUpAll = () =>
+      createMany((i) => {
+        resetStepBudget();
+        return callEach(ring.owner, keys.slice(i * batchSize, (i + 1) * batchSize), ring);
+      }, keyCount / batchSize).flat();
+    const before = lookUpAll();
+    if (leaving.length === 0) return { before, after: before };
+    for (const node of leaving) {
+      reportProgress(`${node} was removed from a large ring`);
       resetStepBudget();
-      return callEach(ring.owner, keys.slice(i * batchSize, (i + 1) * batchSize), ring);
-    }, keyCount / batchSize).flat();
+      ring.remove(node);
+    }
+    return { before, after: lookUpAll() };
   } catch {
     takeRunaway();
     return undefined;
