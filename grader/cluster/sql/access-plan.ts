@@ -1,62 +1,78 @@
 import type { AccessPlan, ForeignKey, IndexLookup, TableAccess, TableIndex } from "./engine-protocol.ts";
 import { type EngineTable, toTableSchema } from "./engine-tables.ts";
-import { encodeIndexKey, haveComparableKeys } from "./index-keys.ts";
-import { createUnsupportedError } from "./wire.ts";
+import { encodeIndexKey, haveComparableKeys, normalize } from "./index-keys.ts";
+import type { EmbeddedPostgres } from "./pglite.ts";
+import { listChildren, type PlanNode } from "./plan-tree.ts";
+import { createUnsupportedError, quoteLiteral } from "./wire.ts";
 
-/** A node of the output of `EXPLAIN (FORMAT JSON, VERBOSE)`. */
-export type PlanNode = { readonly Plans?: readonly PlanNode[] } & {
-  readonly [field in
-    | "Node Type"
-    | "Operation"
-    | "Schema"
-    | "Relation Name"
-    | "Alias"
-    | "Index Name"
-    | "Index Cond"
-    | "Filter"
-    | "Conflict Resolution"]?: string;
-};
-
-/** Returns the normalized values of an expression for an array of `type`, or undefined if its text can't be trusted. */
-export type ArrayEvaluator = (array: string, type: string) => string[] | undefined;
+/** What a statement does with the tables. */
+export interface TableUses {
+  readonly reads: readonly { readonly table: EngineTable; readonly lookups: TableAccess["lookups"] }[];
+  readonly writes: readonly { readonly table: EngineTable; readonly isDelete: boolean }[];
+  readonly locksReads: boolean;
+  readonly isUpsert: boolean;
+}
 
 /** A condition such as `id = 5` or `id = ANY ('{1,2}'::integer[])`. */
 interface Equality {
-  readonly column: string;
-  /** The constant as SQL, and its type, or that of its elements. */
-  readonly constant: string;
+  /** A column or an expression, as the definition of an index would have it. */
+  readonly operand: string;
+  /** The constants, as SQL for an array, and the type of its elements. */
+  readonly array: string;
   readonly type: string;
-  readonly isList: boolean;
 }
 
 /** Each key of a non-unique index takes many reads, so a query with more keys than this scans the table. */
 const maxNonUniqueKeys = 50;
 const kindsByPreference = ["primary", "unique", "nonUnique"];
 
-const stringPattern = "'(?:[^']|'')*'";
-const namePattern = '"(?:[^"]|"")*"';
-const castPattern = String.raw`${stringPattern}::[\w" ]+(?:\[\])?`;
-const equalityPattern = new RegExp(
-  String.raw`^\((.*) = (?:(\d+(?:\.\d+)?|true|false|${castPattern})|ANY \((${castPattern})\))\)$`,
-  "s",
-);
-const qualifierPattern = new RegExp(String.raw`${stringPattern}|(${namePattern}|\w+)(\.?)`, "g");
-const structurePattern = new RegExp(`${stringPattern}|${namePattern}|[()]| AND `, "g");
+/** `CMD_DELETE` and `ONCONFLICT_NONE` in PostgreSQL's nodes.h. */
+const deleteOperation = "4";
+const noConflictAction = "0";
 
 /**
  * Derives the rows that a statement needs from PostgreSQL's plan, in which views, joins, casts and parameters are already
  * resolved. If each column of an index equals a constant, only those rows are needed, and otherwise the whole table is.
  */
-export function findAccesses(
-  root: PlanNode,
+export function findTableUses(
+  plan: readonly PlanNode[],
   tables: readonly EngineTable[],
-  evaluate: ArrayEvaluator,
+  postgres: EmbeddedPostgres,
+): TableUses {
+  const rangeTable = listChildren(plan.at(-1)!, "rtable");
+  const findTables = (number: unknown) => {
+    const entry = rangeTable[Number(number) - 1]?.fields;
+    if (entry?.get("relkind") === "S") throw createUnsupportedError("reading a sequence as a table");
+    return tables.filter(({ oid }) => oid === entry?.get("relid"));
+  };
+  const modifications = plan.filter(({ type }) => type === "MODIFYTABLE").map(({ fields }) => fields);
+  return {
+    reads: plan.flatMap((node) =>
+      findTables(node.fields.get("scanrelid")).map((table) => ({
+        table,
+        lookups: chooseLookup(node, table, postgres),
+      })),
+    ),
+    writes: modifications.flatMap((fields) =>
+      findTables(fields.get("nominalRelation")).map((table) => ({
+        table,
+        isDelete: fields.get("operation") === deleteOperation,
+      })),
+    ),
+    locksReads: plan.some(({ type }) => type === "LOCKROWS"),
+    isUpsert: modifications.some((fields) => fields.get("onConflictAction") !== noConflictAction),
+  };
+}
+
+/** Combines a statement's uses of each table, and adds what its constraints need. */
+export function findAccesses(
+  uses: TableUses,
+  tables: readonly EngineTable[],
 ): Omit<AccessPlan, "catalogVersion"> {
   const accesses = new Map<EngineTable, TableAccess>();
   const writable = new Set<EngineTable>();
   const checkedKeys: ForeignKey[] = [];
-  let locksReads = false;
-  let isUpsert = false;
+  let { locksReads } = uses;
   const addAccess = (table: EngineTable, lookups: TableAccess["lookups"], isWritten: boolean) => {
     const earlier = accesses.get(table) ?? { lookups: [], isWritten: false };
     accesses.set(table, {
@@ -66,20 +82,12 @@ export function findAccesses(
       isWritten: isWritten || earlier.isWritten,
     });
   };
-  const visit = (node: PlanNode) => {
-    for (const child of node.Plans ?? []) visit(child);
-    locksReads ||= node["Node Type"] === "LockRows";
-    isUpsert ||= node["Conflict Resolution"] !== undefined;
-    if (node.Schema !== "public" || node["Relation Name"] === undefined) return;
-    const table = tables.find(({ name }) => name === node["Relation Name"]);
-    if (!table) throw createUnsupportedError("reading a sequence as a table");
-    if (node["Node Type"] !== "ModifyTable")
-      return addAccess(table, chooseLookup(node, table, evaluate), false);
+  for (const { table, lookups } of uses.reads) addAccess(table, lookups, false);
+  for (const { table, isDelete } of uses.writes) {
     addAccess(table, [], true);
     writable.add(table);
-    if (node.Operation !== "Delete") checkedKeys.push(...table.foreignKeys);
-  };
-  visit(root);
+    if (!isDelete) checkedKeys.push(...table.foreignKeys);
+  }
   for (const table of writable) {
     // Cascades may write any table that foreign keys lead to.
     for (const child of tables)
@@ -94,25 +102,24 @@ export function findAccesses(
     writable: [...writable].map(toTableSchema),
     checkedKeys,
     locksReads,
-    isUpsert,
+    isUpsert: uses.isUpsert,
   };
 }
 
-function chooseLookup(node: PlanNode, table: EngineTable, evaluate: ArrayEvaluator): [IndexLookup] | "all" {
-  const equalities = [node["Index Cond"], node.Filter]
-    .flatMap((condition) => (condition ? splitConjunction(removeQualifiers(condition, node.Alias)) : []))
-    .flatMap(parseEquality);
+function chooseLookup(scan: PlanNode, table: EngineTable, postgres: EmbeddedPostgres): [IndexLookup] | "all" {
+  const conditions = [...listChildren(scan, "indexqualorig"), ...listChildren(scan, "qual")];
+  const equalities = conditions.flatMap((condition) => readEquality(condition, table, postgres) ?? []);
   const getRank = ({ kind }: TableIndex) => kindsByPreference.indexOf(kind);
   for (const index of table.indexes.toSorted((one, other) => getRank(one) - getRank(other))) {
     // Only the planner can tell that the query implies the predicate of a partial index.
-    if (index.predicate !== null && index.name !== node["Index Name"]) continue;
+    if (index.predicate !== null && index.name !== findIndexName(scan, postgres)) continue;
     const choices = index.columns.map(({ sql, type }) => {
       const isColumn = (text: string) =>
         text === sql || `(${text})` === sql || (type === "character varying" && text === `(${sql})::text`);
       const equality = equalities.find(
-        (each) => isColumn(each.column) && haveComparableKeys(type, each.type),
+        (each) => isColumn(each.operand) && haveComparableKeys(type, each.type),
       );
-      return equality && listValues(equality, evaluate);
+      return equality && listValues(equality, postgres);
     });
     if (!choices.every((values) => values !== undefined)) continue;
     const keyCount = choices.reduce((count, values) => count * values.length, 1);
@@ -130,43 +137,37 @@ function chooseLookup(node: PlanNode, table: EngineTable, evaluate: ArrayEvaluat
   return "all";
 }
 
-/** Turns `t.id` into `id`, and leaves the columns of other tables as they are. */
-function removeQualifiers(condition: string, alias: string | undefined): string {
-  return condition.replace(qualifierPattern, (token, name?: string, dot?: string) =>
-    dot && name!.replace(/^"|"$/g, "").replaceAll('""', '"') === alias ? "" : token,
+function findIndexName({ fields }: PlanNode, postgres: EmbeddedPostgres): string | undefined {
+  return postgres.query(`SELECT relname FROM pg_class WHERE oid = ${fields.get("indexid") ?? 0}`)[0]?.[0];
+}
+
+/** Returns undefined unless one of a scan's conditions compares an expression of the row alone with constants. */
+function readEquality(
+  condition: PlanNode,
+  table: EngineTable,
+  postgres: EmbeddedPostgres,
+): Equality | undefined {
+  const isList = condition.type === "SCALARARRAYOPEXPR" && condition.fields.get("useOr") === "true";
+  if (!isList && condition.type !== "OPEXPR") return undefined;
+  const sides = listChildren(condition, "args");
+  const [operand, constant] = !isList && sides[0]?.type === "CONST" ? sides.toReversed() : sides;
+  if (!operand || constant?.type !== "CONST" || /\{(PARAM|SUBPLAN)\b/.test(operand.text)) return undefined;
+  // The catalog names each column by its number, as it does for an index. It expects the table to be the first relation.
+  const toSql = ({ text }: PlanNode) => {
+    const tree = text.replace(/:varno\s\d+/g, ":varno 1").replace(/:varnosyn\s\d+/g, ":varnosyn 0");
+    return `engine.deparse(${quoteLiteral(tree)}, ${table.oid})`;
+  };
+  const [row] = postgres.query(
+    `SELECT ${toSql(operand)}, ${toSql(constant)}, format_type(${constant.fields.get("consttype")}, -1)
+    FROM pg_operator WHERE oid = ${condition.fields.get("opno")} AND oprname = '='`,
   );
+  if (!row) return undefined;
+  const [operandSql, value, type] = row as [string, string, string];
+  if (isList) return { operand: operandSql, array: value, type: type.replace("[]", "") };
+  return { operand: operandSql, array: `ARRAY[${value}]`, type };
 }
 
-/** Splits `((a = 1) AND (b = 2))` into its terms. EXPLAIN puts parentheses around every operator. */
-function splitConjunction(condition: string): string[] {
-  if (!condition.startsWith("(")) return [];
-  const terms: string[] = [];
-  let depth = 0;
-  let start = 1;
-  for (const { 0: token, index } of condition.matchAll(structurePattern)) {
-    if (token === "(") depth++;
-    if (token === ")") depth--;
-    if (token !== " AND " || depth !== 1) continue;
-    terms.push(condition.slice(start, index));
-    start = index + token.length;
-  }
-  return terms.length === 0 ? [condition] : [...terms, condition.slice(start, -1)];
-}
-
-function parseEquality(term: string): Equality[] {
-  const [, column, scalar, list] = equalityPattern.exec(term) ?? [];
-  if (column === undefined) return [];
-  const constant = scalar ?? list!;
-  const bareType = /^\d+$/.test(constant) ? "integer" : /^\d/.test(constant) ? "numeric" : "boolean";
-  const type = constant.startsWith("'") ? constant.slice(constant.lastIndexOf("::") + 2) : bareType;
-  return [{ column, constant, type: list ? type.replace("[]", "") : type, isList: list !== undefined }];
-}
-
-function listValues({ constant, type, isList }: Equality, evaluate: ArrayEvaluator): string[] | undefined {
+function listValues({ array, type }: Equality, postgres: EmbeddedPostgres): string[] | undefined {
   if (type.endsWith("[]")) return undefined;
-  if (isList || !/^(smallint|integer|bigint|text|uuid)$/.test(type))
-    return evaluate(isList ? constant : `ARRAY[${constant}]`, type);
-  return [
-    constant.startsWith("'") ? constant.slice(1, constant.lastIndexOf("'")).replaceAll("''", "'") : constant,
-  ];
+  return postgres.query(`SELECT ${normalize("v", type)} FROM unnest(${array}) v WHERE v IS NOT NULL`).flat();
 }

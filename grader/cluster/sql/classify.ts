@@ -14,7 +14,7 @@ import {
   type VariableSetStmt,
 } from "libpg-query";
 import { type SqlCommand, supportedSettings, type TransactionModes } from "./engine-protocol.ts";
-import { quoteIdentifier, SqlError } from "./wire.ts";
+import { createUnsupportedError, quoteIdentifier, SqlError } from "./wire.ts";
 
 type Classification = SqlCommand extends infer Command
   ? Command extends unknown
@@ -52,27 +52,32 @@ const reject = (feature: string, hint?: string): Classification => ({ kind: "uns
 /**
  * Splits the text into statements, and classifies each.
  *
- * @throws SqlError if any statement has a syntax error.
+ * @param findSyntaxError Asks the engine, whose grammar may be newer, about a text that our parser has rejected.
+ * @throws SqlError if any statement has a syntax error, or syntax that is newer than our parser.
  */
-export function parseCommands(text: string): SqlCommand[] {
+export function parseCommands(text: string, findSyntaxError: () => SqlError | undefined): SqlCommand[] {
   if (/^[ \t\r\n\f]*$/.test(text)) return [];
   const bytes = Buffer.from(text);
   let previousStart = 0;
   let offset = 0;
-  return parseStatements(text).map(({ stmt, stmt_location: start = 0, stmt_len: length }) => {
-    offset += [...bytes.toString("utf8", previousStart, start)].length;
-    previousStart = start;
-    const sql = bytes.toString("utf8", start, length ? start + length : undefined);
-    return { sql, offset, ...classify(stmt!, sql) };
-  });
+  return parseStatements(text, findSyntaxError).map(
+    ({ stmt, stmt_location: start = 0, stmt_len: length }) => {
+      offset += [...bytes.toString("utf8", previousStart, start)].length;
+      previousStart = start;
+      const sql = bytes.toString("utf8", start, length ? start + length : undefined);
+      return { sql, offset, ...classify(stmt!, sql) };
+    },
+  );
 }
 
-function parseStatements(text: string) {
+function parseStatements(text: string, findSyntaxError: () => SqlError | undefined) {
   try {
     return parseSync(text).stmts ?? [];
   } catch (error) {
     const { message, sqlDetails } = error as Error & { sqlDetails?: unknown };
-    throw SqlError.create(sqlDetails ? "42601" : "54001", message);
+    if (!sqlDetails) throw SqlError.create("54001", message);
+    const hint = "It is valid in the newest PostgreSQL, but this database parses with an older grammar.";
+    throw findSyntaxError() ?? createUnsupportedError(message.replace("syntax error", "the syntax"), hint);
   }
 }
 

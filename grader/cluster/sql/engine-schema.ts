@@ -73,7 +73,7 @@ END $$`;
 
 const tablesView = `
 CREATE VIEW engine.tables AS
-SELECT relname AS name, format('public.%I', relname) AS "sqlName", storage_name AS "storageName", relchecks AS "checkCount",
+SELECT c.oid, relname AS name, format('public.%I', relname) AS "sqlName", storage_name AS "storageName", relchecks AS "checkCount",
   ARRAY(SELECT json_build_object('sql', CASE WHEN NOT attisdropped THEN quote_ident(attname) END,
       'missing', array_to_string(attmissingval, ''), 'isNotNull', attnotnull)
     FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum) AS columns,
@@ -162,6 +162,8 @@ REVOKE TEMP ON DATABASE postgres FROM PUBLIC;
 DELETE FROM pg_conversion;
 CREATE SCHEMA engine;
 CREATE TABLE engine.relations (relation oid PRIMARY KEY, storage_name text);
+-- This is pg_get_expr, for an expression from a plan. No text can be cast to the type that the original takes.
+CREATE FUNCTION engine.deparse(text, oid) RETURNS text LANGUAGE internal STRICT STABLE AS 'pg_get_expr';
 ${adaptForeignKeys};
 ${registerRelations};
 ${tablesView};

@@ -7,6 +7,8 @@ import { createUnsupportedError } from "./wire.ts";
 
 /** A table. Unlike those of a `TableSchema`, its indexes include a primary key that needs no entries. */
 export interface EngineTable extends TableSchema {
+  /** The object ID, by which a plan refers to it. */
+  readonly oid: string;
   /** The name, qualified and quoted. */
   readonly sqlName: string;
   /** Every column that it has ever had. A dropped one has no name. `missing` is the value in rows that are older than the column. */

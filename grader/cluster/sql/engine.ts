@@ -1,4 +1,4 @@
-import { findAccesses, type PlanNode } from "./access-plan.ts";
+import { findAccesses, findTableUses, type TableUses } from "./access-plan.ts";
 import { parseCommands } from "./classify.ts";
 import {
   type AccessPlan,
@@ -25,14 +25,14 @@ import {
   toTableSchema,
   upgradeRecord,
 } from "./engine-tables.ts";
-import { normalize } from "./index-keys.ts";
 import { createLimitError, maxTransferBytes } from "./limits.ts";
 import type { EmbeddedPostgres } from "./pglite.ts";
+import { type PlanNode, parsePlan } from "./plan-tree.ts";
 import {
   createSerializationError,
   createUnsupportedError,
-  decodeRows,
   encodeInt16,
+  getType,
   quoteIdentifier,
   quoteLiteral,
   SqlError,
@@ -44,8 +44,11 @@ const cleanupInterval = { statements: 200, rows: 2_000 };
 /** A call that replayed all of a long catalog would be killed for taking too long, and so would every later one. */
 const maxReplayedEntries = 10;
 
-/** Under these settings, a constant in a plan may be rounded, or mean something else under the engine's own. */
-const lossySetting = /^SET (datestyle = '(?!ISO)|extra_float_digits = '[-0]|intervalstyle = '(?!postgres'))/;
+/** These make PostgreSQL send its plan as a notice, and prefer a plain index scan, which shows that a partial index applies. */
+const planSettings = [
+  ...["debug_print_plan = on", "debug_pretty_print = off", "client_min_messages = log"],
+  ...["enable_seqscan = off", "enable_bitmapscan = off", "enable_indexonlyscan = off"],
+];
 
 const becomeEngine = [`SET LOCAL SESSION AUTHORIZATION ${engineRole}`, "RESET ALL"];
 const register = ({ id, truncatedTables }: CatalogEntry) =>
@@ -100,7 +103,7 @@ export class SqlEngine implements EngineMethods {
   }
 
   parse(sql: string) {
-    return parseCommands(sql);
+    return parseCommands(sql, () => this.#postgres.findSyntaxError(sql));
   }
 
   run(scope: EngineScope, query: BoundQuery, step: "statement" | "portal" | "execute"): Uint8Array {
@@ -228,33 +231,29 @@ export class SqlEngine implements EngineMethods {
     tables: readonly EngineTable[],
   ): Omit<AccessPlan, "catalogVersion"> {
     this.#becomeClient(scope);
-    const root = query.copy ? this.#explainCopy(query.copy.table) : this.#explain(query);
-    return findAccesses(root, tables, (array, type) => {
-      if (
-        /time|date|ts|interval|real|double/.test(type) &&
-        scope.settings.some((setting) => lossySetting.test(setting))
-      )
-        return undefined;
-      const select = `SELECT ${normalize("v", type)} FROM unnest(${array}) v WHERE v IS NOT NULL`;
-      return this.#postgres.query("RESET ALL", select).flat();
-    });
+    if (query.copy) return findAccesses(this.#findCopyUses(query.copy.table, tables), tables);
+    const plan = this.#explain(query);
+    // Under the client's settings, the text of a constant could be rounded, or mean something else.
+    this.#postgres.query(...becomeEngine);
+    return findAccesses(findTableUses(plan, tables, this.#postgres), tables);
   }
 
   /** COPY has no plan, but needs the same rows as any other insert. */
-  #explainCopy(table: string): PlanNode {
-    const [[name = ""] = []] = this.#postgres.query(
-      `SELECT relname FROM pg_class WHERE oid = ${quoteLiteral(table)}::regclass`,
-    );
-    return { "Node Type": "ModifyTable", Schema: "public", "Relation Name": name };
+  #findCopyUses(name: string, tables: readonly EngineTable[]): TableUses {
+    const [oid] = this.#postgres.query(`SELECT ${quoteLiteral(name)}::regclass::oid`).flat();
+    const table = tables.find((candidate) => candidate.oid === oid);
+    if (!table) throw createUnsupportedError("COPY into anything but a table");
+    return { reads: [], writes: [{ table, isDelete: false }], locksReads: false, isUpsert: false };
   }
 
-  #explain(query: BoundQuery): PlanNode {
-    this.#postgres.query("SET LOCAL enable_seqscan = off", "SET LOCAL enable_bitmapscan = off");
-    const prefix = "EXPLAIN (FORMAT JSON, VERBOSE, COSTS OFF) ";
+  #explain(query: BoundQuery): PlanNode[] {
+    this.#postgres.query(...planSettings.map((setting) => `SET LOCAL ${setting}`));
+    const prefix = "EXPLAIN (COSTS OFF) ";
     try {
       const explain = { ...query, sql: prefix + query.sql, resultFormats: encodeInt16(0) };
-      const [[json] = []] = decodeRows(this.#postgres.run(explain, "execute"));
-      return (JSON.parse(json!) as [{ Plan: PlanNode }])[0].Plan;
+      // The planner may call functions, whose own plans come first.
+      const notice = this.#postgres.run(explain, "execute").findLast((message) => getType(message) === "N");
+      return parsePlan(new SqlError(notice!).detail);
     } catch (error) {
       throw error instanceof SqlError ? error.shiftPosition(-prefix.length) : error;
     }

@@ -18,6 +18,7 @@ export const postgresOptions = {
     "max_wal_size = 32MB",
     "min_wal_size = 32MB",
     "timezone = UTC",
+    "log_min_messages = fatal",
     "workbook.trace = off",
   ],
 };
@@ -51,6 +52,15 @@ export class EmbeddedPostgres {
   query(...statements: readonly string[]): string[][] {
     // A statement may end in a comment, so the semicolon goes on the next line.
     return decodeRows(this.#send(encodeMessage("Q", encodeString(statements.join("\n;")))));
+  }
+
+  /** Returns the error that PostgreSQL's grammar finds in some statements, if any. It runs none of them. */
+  findSyntaxError(sql: string): SqlError | undefined {
+    // PostgreSQL parses the whole text first, and then stops at the first statement that fails.
+    const prefix = "SELECT 1 / 0;";
+    const messages = this.#exchange([encodeMessage("Q", encodeString(prefix + sql))]);
+    const error = new SqlError(messages.find((message) => getType(message) === "E")!);
+    return error.code === "22012" ? undefined : error.shiftPosition(-prefix.length);
   }
 
   /** Describes or executes a client's statement, and returns the messages to forward to the client. */

@@ -64,6 +64,7 @@ export class SqlError extends Error {
   readonly response: Buffer;
   /** The SQLSTATE, such as "40001". */
   readonly code: string;
+  readonly detail: string;
 
   constructor(response: Uint8Array) {
     const fields = Buffer.from(response).toString("utf8", 5).split("\0");
@@ -71,6 +72,7 @@ export class SqlError extends Error {
     super(findField("M"));
     this.response = Buffer.from(response);
     this.code = findField("C");
+    this.detail = findField("D");
   }
 
   static create(code: string, message: string, hint?: string): SqlError {
