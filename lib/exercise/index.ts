@@ -58,7 +58,14 @@ declare global {
     groupEnd(): void;
     table(rows: unknown): void;
     dir(value: unknown): void;
+    dirxml(...values: unknown[]): void;
+    groupCollapsed(...values: unknown[]): void;
     count(label?: string): void;
+    countReset(label?: string): void;
+    time(label?: string): void;
+    timeLog(label?: string, ...values: unknown[]): void;
+    timeEnd(label?: string): void;
+    clear(): void;
     assert(condition: unknown, ...values: unknown[]): void;
   }
   /**
@@ -66,11 +73,39 @@ declare global {
    */
   var console: Console;
   /** Returns a deep copy of a value. Unlike a message or a value read from disk, the copy isn't frozen. */
-  function structuredClone<T>(value: T): T;
+  function structuredClone<T>(value: T, options?: { transfer?: ArrayBuffer[] }): T;
+  /** Decodes Base64 into a string with one character for each byte. */
+  function atob(text: string): string;
+  /** Encodes a string with one character for each byte as Base64. */
+  function btoa(bytes: string): string;
   interface TextEncoder {
+    readonly encoding: string;
     /** Returns the UTF-8 bytes of a string. */
     encode(input?: string): Uint8Array<ArrayBuffer>;
+    encodeInto(input: string, target: Uint8Array): { read: number; written: number };
   }
-  // This must be the type that the DOM declares, since a program may have both.
+  interface TextDecoderOptions {
+    fatal?: boolean;
+    ignoreBOM?: boolean;
+  }
+  interface TextDecoder {
+    readonly encoding: string;
+    readonly fatal: boolean;
+    readonly ignoreBOM: boolean;
+    decode(input?: ArrayBufferLike | ArrayBufferView, options?: { stream?: boolean }): string;
+  }
+  // These must be the types that the DOM declares, since a program may have both.
   var TextEncoder: { prototype: TextEncoder; new (): TextEncoder };
+  var TextDecoder: {
+    prototype: TextDecoder;
+    new (label?: string, options?: TextDecoderOptions): TextDecoder;
+  };
+  // The book's version of TypeScript has no library for the rest.
+  interface IteratorConstructor {
+    concat<T>(...iterables: Iterable<T>[]): IteratorObject<T, undefined, unknown>;
+  }
+  interface JSON {
+    rawJSON(text: string): { readonly rawJSON: string };
+    isRawJSON(value: unknown): boolean;
+  }
 }
