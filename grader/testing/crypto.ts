@@ -1,4 +1,5 @@
 import { randomInt } from "node:crypto";
+import { epochMs } from "./epoch.ts";
 import type { Realm, RealmCallback } from "./realm.ts";
 
 /** Creates the random functions of `node:crypto`, which draw from the node's seeded generator. */
@@ -27,6 +28,10 @@ export function createRandomFunctions(realm: Realm) {
       return callback ? realm.nextTick(callback, null, result) : result;
     };
   const randomBytes = allowCallback((size: number) => randomFillSync(Buffer.alloc(size)));
+  const drawHex = () => randomFillSync(Buffer.alloc(16)).toString("hex");
+  // The third group starts with the version, and the fourth with the variant (RFC 9562, section 4).
+  const formatUuid = (version: number, hex: string) =>
+    `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${version}${hex.slice(13, 16)}-${random.pick([..."89ab"])}${hex.slice(17, 20)}-${hex.slice(20)}`;
   return {
     randomBytes,
     pseudoRandomBytes: randomBytes,
@@ -39,11 +44,11 @@ export function createRandomFunctions(realm: Realm) {
       else randomInt(first, max);
       return max === undefined ? random.int(first) : random.between(first, max - 1);
     }),
-    randomUUID() {
-      const hex = randomFillSync(Buffer.alloc(16)).toString("hex");
-      // The 4 is the version, and the next group starts with the variant (RFC 9562, section 5.4).
-      const variant = random.pick([..."89ab"]);
-      return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20)}`;
-    },
+    randomUUID: () => formatUuid(4, drawHex()),
+    randomUUIDv7: () =>
+      formatUuid(
+        7,
+        (epochMs + Math.floor(realm.ctx.now)).toString(16).padStart(12, "0") + drawHex().slice(12),
+      ),
   };
 }

@@ -1,9 +1,10 @@
 /* A new realm has only the globals of the language. This adds Node's, and puts time and randomness under the simulator's control. */
 
+import { Script } from "node:vm";
 import type { RealmRequire } from "./built-in-modules.ts";
 import { epochMs } from "./epoch.ts";
 import { checkCallback, type Realm, type RealmCallback } from "./realm.ts";
-import { createRefusal } from "./refuse.ts";
+import { createRefusal, guardModule } from "./refuse.ts";
 import type { NodeTimers } from "./timers.ts";
 
 /** These only compute. The binary types are among them, so that a `Buffer` is an instance of the realm's `Uint8Array`. */
@@ -29,28 +30,24 @@ const sharedGlobals = [
   ],
   ...["URL", "URLSearchParams", "TextEncoder", "TextDecoder", "atob", "btoa"],
   ...["AbortController", "Event", "EventTarget", "CustomEvent", "DOMException"],
+  ...["URLPattern", "MessageEvent", "CloseEvent", "ErrorEvent", "QuotaExceededError"],
 ];
 
-const refusedGlobals = [
-  ...["fetch", "WebSocket", "MessageChannel", "BroadcastChannel", "Request", "Response", "Blob"],
-  ...[
-    "ReadableStream",
-    "WritableStream",
-    "TransformStream",
-    "Headers",
-    "FormData",
-    "File",
-    "MessagePort",
-    "MessageEvent",
-  ],
-  ...[
-    "CompressionStream",
-    "DecompressionStream",
-    "TextEncoderStream",
-    "TextDecoderStream",
-    "PerformanceObserver",
-  ],
-];
+/** These need the real network, clock or event loop, and refuse.ts has the advice for each. */
+const refusedGlobals =
+  `fetch WebSocket MessageChannel MessagePort BroadcastChannel Request Response Headers FormData Blob File
+  ReadableStream ReadableStreamDefaultReader ReadableStreamDefaultController ReadableStreamBYOBReader ReadableStreamBYOBRequest
+  ReadableByteStreamController WritableStream WritableStreamDefaultWriter WritableStreamDefaultController TransformStream
+  TransformStreamDefaultController CompressionStream DecompressionStream TextEncoderStream TextDecoderStream
+  ByteLengthQueuingStrategy CountQueuingStrategy Performance PerformanceEntry PerformanceMark PerformanceMeasure
+  PerformanceObserver PerformanceObserverEntryList PerformanceResourceTiming Crypto CryptoKey SubtleCrypto Storage
+  Navigator`.split(/\s+/);
+
+/** The shape of `sessionStorage`. The real one holds the test's own data. */
+const storageMethods = { getItem() {}, setItem() {}, removeItem() {}, key() {}, clear() {} };
+
+/** V8 creates `Temporal` when it is first read, for the realm of the code that reads it. */
+const readTemporal = new Script("globalThis.Temporal");
 
 /** Completes the globals of a realm, before any of the node's code runs. */
 export function installGlobals(realm: Realm, timers: NodeTimers, require: RealmRequire): void {
@@ -67,6 +64,14 @@ export function installGlobals(realm: Realm, timers: NodeTimers, require: RealmR
       checkCallback(callback, "queueMicrotask");
       void realm.Promise.resolve().then(() => void callback());
     },
+  });
+  // Node has no localStorage either, unless it is given a file.
+  Reflect.set(global, "localStorage", undefined);
+  defineLazily(global, "sessionStorage", () => guardModule(realm, "sessionStorage", storageMethods));
+  defineLazily(global, "navigator", () => {
+    const { userAgent, platform } = navigator;
+    const locks = guardModule(realm, "navigator.locks", navigator.locks);
+    return { userAgent, platform, language: "en-US", languages: ["en-US"], hardwareConcurrency: 1, locks };
   });
   defineLazily(global, "process", () => require("node:process"));
   defineLazily(global, "console", () => require("node:console"));
@@ -98,7 +103,7 @@ function hideRealClock(realm: Realm): void {
   prototype.formatToParts = function (date = global.Date.now()) {
     return formatToParts.value?.call(this, date) ?? [];
   };
-  const temporalNow = Reflect.get(global, "Temporal")?.Now ?? {};
+  const temporalNow = Object(realm.evaluate(readTemporal)).Now ?? {};
   for (const name of Object.getOwnPropertyNames(temporalNow))
     temporalNow[name] = createRefusal(realm, `Temporal.Now.${name}`);
 }

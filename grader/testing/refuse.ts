@@ -7,6 +7,20 @@ const adviceByName: readonly (readonly [RegExp, string])[] = [
     "the classes of fetch aren't simulated, so use a plain object, such as { ok: true, json: async () => value }",
   ],
   [/^Temporal/, "it would read the real clock, so start from Date.now()"],
+  [/^(\w+Stream\w*|\w+QueuingStrategy)$/, "web streams need Node's own promises, so use node:stream"],
+  [/^(Blob|File)$/, "reading one needs Node's own promises, so use a Buffer"],
+  [/^(Performance|performance\.)/, "it would record the real clock, so use performance.now()"],
+  [
+    /^(Crypto|SubtleCrypto|crypto\.subtle)/,
+    "it works on another thread, so use createHash and the like, from node:crypto",
+  ],
+  [
+    /^(Storage|sessionStorage)/,
+    "it isn't simulated, so use a Map, or ctx.disk for what must survive a crash",
+  ],
+  [/^Navigator$/, "it has no constructor, so use the global navigator"],
+  [/^navigator\.locks/, "it locks across real threads, so keep a queue of promises"],
+  [/^(WebAssembly|Atomics)\./, "it would wait for another thread, so use a synchronous function or a timer"],
 ];
 
 const defaultAdvice =
