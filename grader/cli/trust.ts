@@ -1,5 +1,6 @@
 /* Decides whether the code that `--against` names may run with the user's privileges. Every command that takes it asks here. */
 import { realpathSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { join, resolve, sep } from "node:path";
 import { Grader } from "#engine/runner/grader.ts";
 import { checkSandbox } from "#engine/runner/sandbox/doctor.ts";
@@ -59,7 +60,11 @@ export function requireTrust(root: string, flags: TrustFlags, command: string): 
 
 /** Opens a grader. A sandboxed one first checks that no escape attempt succeeds on this machine. */
 export async function openGrader(root: string, isSandboxed: boolean): Promise<Grader> {
-  if (!isSandboxed) return await Grader.open({ root });
+  if (!isSandboxed)
+    return await Grader.open({
+      root,
+      pool: await WorkerPool.open(root, { isAssisted: availableParallelism() > 1 }),
+    });
   const obstacle = checkSandboxSupport();
   if (obstacle !== undefined) throw new UsageError(obstacle);
   const escaped = (await checkSandbox()).find(({ failure }) => failure !== "");

@@ -9,14 +9,14 @@ const intrinsics = `Array ArrayBuffer BigInt Boolean DataView Function JSON Map 
   BigUint64Array parseInt parseFloat isNaN isFinite encodeURI encodeURIComponent decodeURI decodeURIComponent escape
   unescape Infinity NaN undefined globalThis`;
 
+/** These show the bits of a NaN, so a sandbox has them only if each node gets its own process. */
+export const floatArrayNames = ["Float16Array", "Float32Array", "Float64Array"];
+
 /** The globals that a submission gets from JavaScript. It also gets the replacements in engine/runner/worker/safe-globals.ts. */
-export const engineGlobals: ReadonlySet<string> = new Set(intrinsics.split(/\s+/));
+export const engineGlobals: ReadonlySet<string> = new Set([...intrinsics.split(/\s+/), ...floatArrayNames]);
 
 /** The globals that the module loader supplies, because the host's own can't be shared as they are. */
-export const replacedGlobals = [
-  ...["Date", "Intl", "Float16Array", "Float32Array", "Float64Array"],
-  ...["atob", "btoa", "structuredClone", "TextEncoder", "TextDecoder"],
-];
+export const replacedGlobals = "Date Intl atob btoa structuredClone TextEncoder TextDecoder".split(" ");
 
 /** Returns whether a submission may use a name without declaring it. The global object also inherits some. */
 export function isSubmissionGlobal(name: string): boolean {
@@ -34,6 +34,47 @@ const nodeGlobals = new Set(
 /** Returns whether a name is one of Node's common globals. They read as undefined everywhere, so code may probe for them. */
 export function isNodeGlobal(name: string): boolean {
   return nodeGlobals.has(name);
+}
+
+/** Why a submission lacks each of Node's other globals. Those that restrictions.ts rejects aren't repeated here. */
+const absenceReasons: readonly (readonly [names: RegExp, reason: string])[] = [
+  [/^Temporal$/, "it can read the real clock, so count milliseconds from ctx.now"],
+  [/^clear(Timeout|Interval|Immediate)$/, "timers are simulated, so use ctx.cancelTimer"],
+  [
+    /^Performance(Entry|Mark|Measure|Observer(EntryList)?|ResourceTiming)?$/,
+    "time is simulated, so use ctx.monotonicNow",
+  ],
+  [
+    /^((Async)?DisposableStack|SuppressedError)$/,
+    "the grader doesn't support `using`, so use try and finally",
+  ],
+  [/^(DOMException|QuotaExceededError)$/, "it belongs to the web's APIs, so throw an Error"],
+  [
+    /^Abort(Controller|Signal)$/,
+    "a handler runs to completion, so keep a flag in a field, or use ctx.cancelTimer",
+  ],
+  [/^((Custom|Message|Close|Error)?Event|EventTarget)$/, "a node's only events are its messages and timers"],
+  [
+    /^(WebSocket|Request|Response|Headers|FormData|(Message|Broadcast)Channel|MessagePort)$/,
+    "a node has only the simulated network, so use ctx.send",
+  ],
+  [
+    /^((Readable|Writable|Transform)(Byte)?Stream\w*|(Text(En|De)coder|Compression|Decompression)Stream|\w+QueuingStrategy)$/,
+    "streams are asynchronous, so use an array",
+  ],
+  [/^(Blob|File)$/, "reading one is asynchronous, so use a Uint8Array"],
+  [
+    /^(Crypto|CryptoKey|SubtleCrypto)$/,
+    "its results are random or asynchronous, so use ctx.random or a hash of your own",
+  ],
+  [/^(Storage|(local|session)Storage)$/, "it would outlive a crash, so use ctx.disk"],
+  [/^[Nn]avigator$/, "it describes the real machine, whereas a node knows only its ctx"],
+  [/^URLPattern$/, "a node has no URLs, so use a regular expression"],
+];
+
+/** Returns why a submission lacks one of Node's globals, or undefined for any other name. */
+export function getAbsenceReason(name: string): string | undefined {
+  return absenceReasons.find(([names]) => names.test(name))?.[1];
 }
 
 /** The only members of `Intl` that a submission has. Of the others, `DateTimeFormat` reads the clock. */

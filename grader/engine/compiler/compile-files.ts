@@ -1,12 +1,14 @@
 import MagicString from "magic-string";
 import { getFileLayer } from "../course/layers.ts";
-import { type ESTree, getLineNumber, getName, ParseError, parse, walk } from "./ast.ts";
+import { getLineNumber, getName, ParseError, parse, walk } from "./ast.ts";
+import { floatArrayNames } from "./built-ins.ts";
 import { isInertModule, readExports } from "./dependencies.ts";
 import { findTodos, insertTodoLocations } from "./find-todos.ts";
 import { findUnclosedBrace } from "./find-unclosed-brace.ts";
 import { chooseLayers, linkLayers } from "./link-layers.ts";
+import { listDeclarations } from "./plain-module.ts";
 import { findRestrictionViolations, type RestrictionOptions } from "./restrictions.ts";
-import { generateStateReturn } from "./shared-state.ts";
+import { listStateValues } from "./shared-state.ts";
 import type {
   CompiledFile,
   CompiledSubmission,
@@ -18,6 +20,7 @@ import { findCostProbes } from "./transforms/cost-probes.ts";
 import { guardWrites, writeGuardPrologue } from "./transforms/guard-writes.ts";
 import { describeFunctions, insertProbes } from "./transforms/insert-probes.ts";
 import { instrument, instrumentationPrologue } from "./transforms/instrument.ts";
+import { reportCatches } from "./transforms/report-catches.ts";
 import { rewriteModuleSyntax } from "./transforms/rewrite-modules.ts";
 import { stripTypes } from "./transforms/strip-types.ts";
 import { trackLines } from "./transforms/track-lines.ts";
@@ -75,7 +78,7 @@ export function compileFiles(
 
 /** Returns the compiled form of a file that was rejected. */
 export function rejectFile({ file, path }: Pick<SourceFile, "file" | "path">, error: string): CompiledFile {
-  return { file, path, error, code: "", imports: [], locations: [], costProbes: [], canCatch: false };
+  return { file, path, error, code: "", imports: [], locations: [], costProbes: [], hasFloatArrays: false };
 }
 
 function compileFile(
@@ -131,7 +134,10 @@ function isStackOverflow(error: unknown): boolean {
 }
 
 /** The result of compiling a file that wasn't rejected. */
-export type GeneratedCode = Pick<CompiledFile, "code" | "imports" | "locations" | "costProbes" | "canCatch">;
+export type GeneratedCode = Pick<
+  CompiledFile,
+  "code" | "imports" | "locations" | "costProbes" | "hasFloatArrays"
+>;
 
 /**
  * Turns a JavaScript module into the instrumented body of a function, without checking any restrictions.
@@ -149,21 +155,17 @@ export function generateCode(
   const { imports, prologue } = rewriteModuleSyntax(code, tree);
   if (valueless) rewriteUnboundNames(code, tree, valueless);
   instrument(code, tree, path, locations);
+  if (valueless) reportCatches(code, tree);
   insertTodoLocations(code, tree, path);
   // The block lets the file declare names that the loader also provides, such as `console`.
   code
     .prepend(`${instrumentationPrologue}${writeGuardPrologue}{${prologue}`)
-    .append(`\n${valueless ? generateStateReturn(tree) : ""}}`);
-  return { ...findCostProbes(code, tree), imports, locations, canCatch: canCatch(tree) };
-}
-
-/** Apart from `try`, the formatter of `console` catches exceptions. Async code does too, but it is rejected. */
-function canCatch(tree: ESTree.Program): boolean {
-  let isFound = false;
+    .append(`\n${valueless ? `;return[${listStateValues(tree)},${listDeclarations(tree, imports)}]` : ""}}`);
+  let hasFloatArrays = false;
   walk(tree, (node) => {
-    isFound ||= node.type === "TryStatement" || getName(node) === "console";
+    hasFloatArrays ||= floatArrayNames.includes(getName(node) ?? "");
   });
-  return isFound;
+  return { ...findCostProbes(code, tree), imports, locations, hasFloatArrays };
 }
 
 /** Compiles a file and has the engine parse the result. Throws a `ParseError` only if the source itself is at fault. */

@@ -79,7 +79,7 @@ export function findRestrictionViolations(
 /** The identifiers that the compiler inserts. A submission that shadowed one of them could disable step counting. */
 export const reservedNames = new RegExp(
   "^__(iterate|enter|stack|probes|step|spread(Items|Properties)|count\\d*|import\\d*|export|default|unbound|" +
-    "privateFields|write(Target|Key))$",
+    "privateFields|hasCaught|write(Target|Key))$",
 );
 
 function checkImport(

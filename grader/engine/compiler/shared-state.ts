@@ -75,10 +75,10 @@ export function checkSharedState(tree: ESTree.Program, report: ReportViolation):
 }
 
 /**
- * Returns a statement that hands the module loader each value in which a JavaScript module could keep state, unseen by
+ * Returns the code of an array, for the module loader, of each value in which a JavaScript module could keep state, unseen by
  * {@link checkSharedState}. A function stands for whatever has no name at the top of the module.
  */
-export function generateStateReturn(tree: ESTree.Program): string {
+export function listStateValues(tree: ESTree.Program): string {
   const variables = tree.body.flatMap((statement) => listDeclarators(unwrapExport(statement)));
   const values = variables.flatMap((node) =>
     node.type === "VariableDeclarator" && !isFunction(unwrapExpression(node.init))
@@ -95,7 +95,7 @@ export function generateStateReturn(tree: ESTree.Program): string {
   });
   // Any other statement may store something on a function or a class.
   hasHiddenState ||= tree.body.some(({ type }) => type !== "EmptyStatement" && !type.endsWith("Declaration"));
-  return `;return[${[...values, ...(hasHiddenState ? ["()=>{}"] : [])]}]`;
+  return `[${[...values, ...(hasHiddenState ? ["()=>{}"] : [])]}]`;
 }
 
 /** Returns the top-level statements, including those of namespaces, without their `export` keywords. */

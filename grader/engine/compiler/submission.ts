@@ -54,8 +54,8 @@ export interface CompiledFile {
   readonly locations: readonly string[];
   /** What cost tests insert into `code`, in order. */
   readonly costProbes: readonly CostProbe[];
-  /** Whether the code can continue after an exception. */
-  readonly canCatch: boolean;
+  /** Whether the code names a float array, such as `Float64Array`. It can't get hold of one in any other way. */
+  readonly hasFloatArrays: boolean;
   /** The probes in `code`, if it was compiled with line tracking. */
   readonly probes?: FileProbes;
 }

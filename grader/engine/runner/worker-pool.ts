@@ -1,23 +1,13 @@
 import { createFullDiskError } from "#support/full-disk.mjs";
-import type { ProcessEnd } from "#support/process-end.ts";
-import { Subprocess } from "#support/subprocess.ts";
 import { bundleProgram, bundleProtocol } from "../build/bundle-cache.mjs";
 import { getSuitesScript } from "../course/chapters.ts";
 import { listLayerSlugs } from "../course/layers.ts";
 import { statePath } from "../course/paths.ts";
-import {
-  type Pool,
-  type PoolJob,
-  type PoolResult,
-  type SuiteResult,
-  type WorkerDeath,
-  workerNodeFlags,
-} from "./pool.ts";
-import type { SerializedError } from "./worker/explain-error.ts";
-import { findFullFolder } from "./worker/liveness/disk-failure.ts";
-import { readHeartbeat } from "./worker/liveness/heartbeat-file.ts";
-import type { WorkerMessage, WorkerRequest, WorkerResponse } from "./worker/main.ts";
+import { Assistant } from "./assistant.ts";
+import type { Pool, PoolJob, PoolResult, SuiteResult, WorkerDeath } from "./pool.ts";
+import type { WorkerResponse } from "./worker/main.ts";
 import type { SandboxCommand } from "./worker/sandbox-client/sandbox-pool.ts";
+import { WorkerProcess } from "./worker-process.ts";
 
 /**
  * The CPU time that a worker must have used before the pool adds a second one. A new worker spends about a second on
@@ -35,6 +25,8 @@ export interface WorkerPoolOptions {
   readonly isUnlocked?: boolean;
   /** The command that starts a sandbox. If it is set, submissions run in sandboxes instead of in the workers. */
   readonly sandbox?: SandboxCommand;
+  /** Whether a job of one suite may use a spare core too. That saves waiting, but costs more CPU time. */
+  readonly isAssisted?: boolean;
 }
 
 /** Runs suites in long-lived worker processes, and replaces a worker when it dies or a submission taints it. */
@@ -45,17 +37,19 @@ export class WorkerPool implements Pool {
   readonly #isolate: boolean;
   readonly #sandbox: SandboxCommand | undefined;
   readonly #workers = new Set<WorkerProcess>();
+  readonly #assistant: Assistant | undefined;
   #isCancelled = false;
 
   private constructor(
     root: string,
     program: readonly string[],
-    { isolate = false, sandbox }: WorkerPoolOptions,
+    { isolate = false, sandbox, isAssisted }: WorkerPoolOptions,
   ) {
     this.#root = root;
     this.#program = program;
     this.#isolate = isolate;
     this.#sandbox = sandbox;
+    this.#assistant = isAssisted && !sandbox ? new Assistant(program) : undefined;
     // Start the first worker now, so that it boots while the caller compiles the submission.
     this.#workers.add(new WorkerProcess(program));
   }
@@ -100,7 +94,9 @@ export class WorkerPool implements Pool {
       for (let suite = queue.shift(); suite && !this.#isCancelled; suite = queue.shift()) {
         const worker = this.#acquireWorker();
         const request = { suite, submission, settings, task, bundles, sandbox: this.#sandbox };
-        const { response, uncaughtErrors, rawOutput } = await worker.run(request);
+        const assistant = suites.length === 1 ? this.#assistant : undefined;
+        const { response, uncaughtErrors, rawOutput } = await (assistant?.assist(worker, request) ??
+          worker.run(request));
         for (const error of uncaughtErrors) result.uncaughtErrors.push({ ...error, suite });
         if (response) result.suites.push(toSuiteResult(response));
         else {
@@ -117,7 +113,9 @@ export class WorkerPool implements Pool {
     const others: Promise<void>[] = [];
     // This goes by CPU time because, on a busy machine, a second worker would only wait for a core as well.
     const timer = setInterval(() => {
-      const cpuMs = Math.max(...[...this.#workers].map((worker) => worker.readCpuMs(settings.journalFolder)));
+      const cpuMs = Math.max(
+        ...[...this.#workers].map((worker) => worker.readHeartbeat(settings.journalFolder)?.cpuMs ?? 0),
+      );
       if (queue.length === 0 || cpuMs < thresholdMs) return;
       clearInterval(timer);
       others.push(drainQueue());
@@ -149,6 +147,7 @@ export class WorkerPool implements Pool {
   }
 
   async close(): Promise<void> {
+    this.#assistant?.stop();
     for (const worker of this.#workers) this.#retire(worker);
   }
 }
@@ -156,76 +155,4 @@ export class WorkerPool implements Pool {
 function toSuiteResult(response: WorkerResponse): SuiteResult {
   const { suite, errors, passed, skipped, testNames, usedExports } = response;
   return { suite, errors, testNames, usedExports, passed: new Set(passed), skipped: new Set(skipped) };
-}
-
-interface RequestResult {
-  /** The worker's response, or undefined if the worker died first. */
-  readonly response: WorkerResponse | undefined;
-  readonly uncaughtErrors: readonly SerializedError[];
-  readonly rawOutput: string;
-}
-
-/** A handle on one worker process, which serves one request at a time. */
-class WorkerProcess {
-  readonly #process: Subprocess;
-  #uncaughtErrors: SerializedError[] = [];
-  #resolve: ((result: RequestResult) => void) | undefined;
-  #end: ProcessEnd | undefined;
-  /** The folder that the worker found full, if that is why it died. */
-  fullFolder: string | undefined;
-
-  constructor(program: readonly string[]) {
-    this.#process = new Subprocess(process.execPath, [...workerNodeFlags, ...program], {
-      stdio: ["ignore", "pipe", "pipe", "ipc"],
-      // Workers open no connections, and loading a corporate proxy's certificates can slow Node's startup.
-      env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
-    });
-    this.#process.onMessage((message: WorkerMessage) => {
-      if ("uncaughtError" in message) this.#uncaughtErrors.push(message.uncaughtError);
-      else this.#resolveRequest(message.response);
-    });
-    void this.#process.ended.then((end) => {
-      this.#end = end;
-      this.fullFolder = findFullFolder(end.stderr);
-      this.#resolveRequest(undefined);
-    });
-  }
-
-  get isIdle(): boolean {
-    return this.#resolve === undefined && this.#process.isRunning;
-  }
-
-  /** How the worker died, once it has. */
-  get death(): WorkerDeath {
-    return this.#end?.cause === "killed" ? "killed" : "crashed";
-  }
-
-  /** Returns the worker's total CPU time, according to its heartbeat file in `folder`. */
-  readCpuMs(folder = ""): number {
-    return readHeartbeat(folder, this.#process.pid ?? 0)?.cpuMs ?? 0;
-  }
-
-  run(request: WorkerRequest): Promise<RequestResult> {
-    this.#uncaughtErrors = [];
-    return new Promise((resolve) => {
-      this.#resolve = resolve;
-      if (this.#end) this.#resolveRequest(undefined);
-      else this.#process.send(request);
-    });
-  }
-
-  /** Closes the IPC channel, which makes the worker exit. */
-  close(): void {
-    this.#process.disconnect();
-  }
-
-  #resolveRequest(response: WorkerResponse | undefined): void {
-    const resolve = this.#resolve;
-    this.#resolve = undefined;
-    resolve?.({
-      response,
-      uncaughtErrors: this.#uncaughtErrors,
-      rawOutput: this.#process.output.slice(0, 20_000),
-    });
-  }
 }

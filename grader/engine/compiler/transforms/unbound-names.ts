@@ -24,7 +24,7 @@ import {
   isVariableReference,
   walk,
 } from "../ast.ts";
-import { isNodeGlobal, isSubmissionGlobal } from "../built-ins.ts";
+import { getAbsenceReason, isNodeGlobal, isSubmissionGlobal } from "../built-ins.ts";
 import { reservedNames } from "../restrictions.ts";
 
 /** The reason why a name has no value. */
@@ -117,6 +117,8 @@ function describeUndeclared(name: string): UnboundName {
     return {
       advice: `. Import it at the top of the file: \`import { ${name} } from "${commonImports[name]}"\``,
     };
+  const reason = getAbsenceReason(name);
+  if (reason) return { advice: ` in a node: ${reason}`, isUndefined: isNodeGlobal(name) };
   return {
     advice:
       ". Check its spelling, and declare or import it. A field or a method needs `this.` before it, " +

@@ -5,9 +5,8 @@
  */
 
 import { types } from "node:util";
-import { engineGlobals } from "#engine/compiler/built-ins.ts";
+import { engineGlobals, floatArrayNames } from "#engine/compiler/built-ins.ts";
 import { installTraps } from "#lib/sim";
-import { canonicalizeDataViews } from "../worker/float-arrays.ts";
 import { listHiddenIntrinsics } from "../worker/intrinsics-check.ts";
 import { NativeProxy } from "../worker/metering/cost-rules.ts";
 import { createSafeGlobals, deleteRemovedMembers } from "../worker/safe-globals.ts";
@@ -19,9 +18,13 @@ const frozen = new WeakSet<object>();
 /**
  * Freezes some values and all that can be reached from them, through properties, accessors and prototypes.
  *
+ * @param prepare Is called with each object before it is frozen.
  * @throws Error on reaching an object that stays mutable when it is frozen, such as a `Map`.
  */
-export function freezeTransitively(...roots: unknown[]): void {
+export function freezeTransitively(
+  roots: unknown[],
+  prepare: (object: object) => void = allowOverriding,
+): void {
   const { isMap, isSet, isWeakMap, isWeakSet, isDate, isRegExp, isAnyArrayBuffer, isNativeError } = types;
   const tests = [isMap, isSet, isWeakMap, isWeakSet, isDate, isRegExp, isAnyArrayBuffer, isNativeError];
   while (roots.length > 0) {
@@ -29,7 +32,7 @@ export function freezeTransitively(...roots: unknown[]): void {
     if (Object(object) !== object || frozen.has(object)) continue;
     if (ArrayBuffer.isView(object) || tests.some((test) => test(object)))
       throw new Error(`Nodes would share a mutable ${object.constructor.name}`);
-    allowOverriding(object);
+    prepare(object);
     frozen.add(Object.freeze(object));
     roots.push(Object.getPrototypeOf(object));
     for (const key of Reflect.ownKeys(object)) {
@@ -44,11 +47,11 @@ export function freezeTransitively(...roots: unknown[]): void {
  *
  * @param keepsNodeGlobals Leaves `process` and the like in place, so that tests can attack the defenses behind this one.
  */
-export function harden(keepsNodeGlobals: boolean): void {
+export function harden(keepsNodeGlobals: boolean, hasFloatArrays: boolean): void {
   deleteNewerMethods();
   allowAssigningStructuralKeys();
   deleteRemovedMembers(["Array", "RegExp", "Math"]);
-  canonicalizeDataViews();
+  hideNaNBits(hasFloatArrays);
   const safeGlobals = createSafeGlobals();
   for (const [name, value] of Object.entries(safeGlobals)) Object.defineProperty(globalThis, name, { value });
   installTraps();
@@ -58,17 +61,36 @@ export function harden(keepsNodeGlobals: boolean): void {
   shared.push(Promise, ...listHiddenIntrinsics(), Object.getPrototypeOf(globalThis));
   for (const name of keepsNodeGlobals ? [] : Reflect.ownKeys(globalThis))
     if (!names.has(name)) Reflect.deleteProperty(globalThis, name);
-  freezeTransitively(...shared);
+  freezeTransitively(shared);
   if (keepsNodeGlobals) Object.freeze(globalThis);
-  else freezeTransitively(globalThis);
+  else freezeTransitively([globalThis]);
 }
 
 /**
- * Leaves an error's name and message out of its stack trace. Reading them can run a getter, and if that formats another
- * trace, V8 ignores the exceptions that it meets. A submission could use this in place of `try`.
+ * V8 alters a signaling NaN or not depending on what the code that handles it has seen before, so with its bits in view, each
+ * array literal would be one bit of memory that survives a crash. Only a float array or a `DataView` can show them.
  */
-export function omitStackTraceHeaders(): void {
-  Error.prepareStackTrace = (_, frames) => ["Error", ...frames].join("\n    at ");
+function hideNaNBits(hasFloatArrays: boolean): void {
+  // A submission that names one has a process for each node, and its code is compiled anew for each; see instances.ts.
+  if (!hasFloatArrays) for (const name of floatArrayNames) Reflect.deleteProperty(globalThis, name);
+  for (const name of ["setFloat16", "setFloat32", "setFloat64"] as const) {
+    const original = DataView.prototype[name];
+    DataView.prototype[name] = function (offset, value, isLittleEndian) {
+      const number = +value;
+      original.call(this, offset, Number.isNaN(number) ? Number.NaN : number, isLittleEndian);
+    };
+  }
+}
+
+/**
+ * Keeps the formatting of a stack trace from running a getter for the error's name or message. If that formatted another
+ * trace, V8 would ignore the exceptions that it met, and a submission could use this in place of `try`.
+ */
+export function simplifyStackTraceHeaders(): void {
+  Error.prepareStackTrace = (error, frames) => {
+    const message = Object.getOwnPropertyDescriptor(error, "message")?.value;
+    return [typeof message === "string" ? `Error: ${message}` : "Error", ...frames].join("\n    at ");
+  };
 }
 
 /** Lets the built-ins that assign properties override a structural key, as compiled code does by itself. */

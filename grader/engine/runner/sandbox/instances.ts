@@ -5,6 +5,7 @@ import { evaluate } from "../worker/evaluate.ts";
 import { libModules } from "../worker/lib-modules.ts";
 import { hideSimExports, InProcessSubmission, ModuleLoadError } from "../worker/module-loader.ts";
 import type { SubmissionExports } from "../worker/submission-exports.ts";
+import { freezeTransitively } from "./harden.ts";
 import { exit } from "./worker-link.ts";
 
 /** The modules of lib, as a submission and its protocol see them. */
@@ -18,6 +19,9 @@ export const sharedWithSubmission = [libraries, ModuleLoadError];
 
 let submission: InProcessSubmission;
 let loadProtocol: () => void;
+let protocol: object;
+/** It is null if the modules can't be frozen. */
+let frozenInstance: SubmissionExports | null | undefined;
 let functionInstance: SubmissionExports | undefined;
 let uncountedSteps = 0;
 
@@ -28,14 +32,16 @@ export function loadInstances(compiled: CompiledSubmission, protocolCode: string
     exports: object,
     require: (id: string) => unknown,
   ) => void;
-  submission = new InProcessSubmission(compiled, libraries, { isHardened: true });
+  const recompiles = compiled.files.some(({ hasFloatArrays }) => hasFloatArrays);
+  submission = new InProcessSubmission(compiled, libraries, { isHardened: true, recompiles });
   loadProtocol = () => {
-    const protocol = {};
+    protocol = {};
     runProtocol(protocol, (id) => libraries[id]);
     for (const [id, module] of Object.entries(splitProtocolBundle(compiled.slug, protocol)))
       submission.setLibrary(id, module);
   };
   loadProtocol();
+  frozenInstance = undefined;
   functionInstance = submission.instantiate();
   return [...submission.loadErrors];
 }
@@ -54,6 +60,27 @@ export function createInstance(): SubmissionExports {
   uncountedSteps += exercise.getStepCount() - steps;
   exercise.clearReachedTodos();
   return instance;
+}
+
+/** Returns an instance that any number of nodes can share, because nothing in it can change, or else a new one. */
+export function getFrozenInstance(): SubmissionExports {
+  if (frozenInstance !== undefined) return frozenInstance ?? createInstance();
+  const instance = createInstance();
+  const { declarations } = submission;
+  frozenInstance = null;
+  if (!declarations) return instance;
+  try {
+    freezeTransitively([...declarations, protocol], () => {});
+    frozenInstance = instance;
+    return instance;
+  } catch {
+    return createInstance();
+  }
+}
+
+/** Returns whether any instance has survived an exception since the last call. */
+export function takeHasCaught(): boolean {
+  return submission?.takeHasCaught() === true;
 }
 
 /** Reduces the step budget by what the test has already used, so that it runs out exactly as it does without a sandbox. */

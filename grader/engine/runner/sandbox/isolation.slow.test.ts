@@ -41,7 +41,7 @@ function compile(text: string): CompiledSubmission {
 }
 
 /**
- * Loads a file into a single process, even if it uses `try` to explore its surroundings.
+ * Loads a file into a single process, even if it imports all of a library. Nothing repeats these tests if it uses `try`.
  * The string "global object" becomes that object, as if the code had found a way past the compiler.
  */
 async function loadShared(text: string): Promise<Exports> {
@@ -49,7 +49,6 @@ async function loadShared(text: string): Promise<Exports> {
   const files = submission.files.map((file) => ({
     ...file,
     code: file.code.replace('"global object"', "globalThis"),
-    canCatch: false,
     imports: [],
   }));
   const proxy = createSandboxProxy({ ...submission, files }, protocol, await createSandboxCommand());
@@ -58,10 +57,10 @@ async function loadShared(text: string): Promise<Exports> {
 
 test.each([
   ['import { app, type Json } from "#lib/sim"; export const run = () => app; // try { console', true],
-  ["export function run() { try { run(); } catch {} }", false],
-  ["export function run() { try { run(); } finally { return 1; } }", false],
-  ["export const run = () => ({ \\u0063onsole });", false],
-  ["export const run = () => run < ({ a: console } as object) > (0);", false],
+  ["export function run() { try { console.log(1); } catch {} }", true],
+  ["export const run = () => new Float64Array(1);", false],
+  ["export const run = () => ({ \\u0046loat16Array });", false],
+  ["export const run = () => run < ({ a: Float32Array } as object) > (0);", false],
   ['import * as sim from "#lib/sim"; export const run = () => sim;', false],
   ['export { runHandler as run } from "#lib/sim";', false],
 ])("whether the nodes of `%s` may share a process is %s", (text, expected) => {
@@ -173,35 +172,18 @@ describe.skipIf(unsupportedReason !== undefined)("nodes that share a process", (
     expect((await loadShared(text)).run()).toEqual(atHome);
   });
 
-  test("can't see the bits of a NaN that they have stored, by any route", async () => {
+  test("have no float arrays, and can't see the bits of a NaN that they have stored in a DataView", async () => {
     const { run } = await loadShared(`
       export function run() {
-        const nan = new Float64Array(BigUint64Array.of(0x7ff8123400000000n).buffer)[0];
-        const create = () => new Float64Array(1);
-        const change = (write, array = create()) => (write(array), array);
-        const arrays = [
-          new Float64Array([nan]), Float64Array.of(nan), Float64Array.from([0], () => nan), create().map(() => nan),
-          create().fill(nan), create().with(0, { valueOf: () => nan }), new (create().constructor)([nan]),
-          change((a) => (a[0] = nan)), change((a) => a.set([nan])), change((a) => (a.subarray(0)[0] = nan)),
-          change((a) => a.forEach((_, i, self) => (self[i] = nan))), change((a) => a.reduce((_, __, i, self) => (self[i] = nan), 0)),
-          change((a) => (a.sort()[0] = nan)), change((a) => [].fill.call(a, nan)),
-          change((a) => Reflect.defineProperty(a, 0, { value: nan }) || (a[0] = nan)),
-          change((a) => new DataView(a.buffer).setFloat64(0, nan, true)),
-        ];
-        const single = change((a) => new DataView(a.buffer).setFloat32(0, nan, true), new Float32Array([nan, nan]));
-        return [...arrays, single].map(({ buffer }) => new BigUint64Array(buffer)[0].toString(16));
+        const view = new DataView(BigUint64Array.of(0x7ff8123400000000n, 0n, 0n).buffer);
+        const nan = view.getFloat64(0, true);
+        view.setFloat64(0, { valueOf: () => nan }, true);
+        view.setFloat32(8, nan, true);
+        view.setFloat16(16, -nan, true);
+        const floats = Reflect.ownKeys("global object").filter((name) => /Float\\d/.test(String(name)));
+        return [floats, ...[...new BigUint64Array(view.buffer)].map((bits) => bits.toString(16))];
       }`);
-    expect(run()).toEqual([...Array(16).fill("7ff8000000000000"), "7fc000007fc00000"]);
-  });
-
-  test("can use float arrays as usual", async () => {
-    const body = `
-      const a = Float64Array.from([3, 1.5, 2], (x) => 2 * x), bytes = new Uint8Array(a.buffer);
-      a.subarray(1)[0]++;
-      a[7] = 1;
-      return [[...a.toSorted()], a.length, a[7] ?? null, a.filter((x) => x > 4).join(), a.reduce((x, y) => x + y), [...bytes],
-        a.slice(1) instanceof Float64Array, Object.keys(a), String(a), new Float32Array(a.buffer, 4, 1)[0], a.at(-1)];`;
-    expect((await loadShared(`export function run() { ${body} }`)).run()).toEqual(new Function(body)());
+    expect(run()).toEqual([[], "7ff8000000000000", "7fc00000", "7e00"]);
   });
 
   test("can't leave a position behind in the SQL tokenizer", async () => {

@@ -2,7 +2,7 @@
  * The program that runs inside a sandbox. It loads the submission and serves the worker's requests one at a time. It
  * shares a process with the submission, so the worker doesn't trust its responses; see worker/sandbox-client/sandbox-proxy.ts.
  *
- * Every node and other object gets its own instance of the submission's modules. The program never returns to the event
+ * Every node and other object gets its own instance of the submission's modules, or a frozen one. The program never returns to the event
  * loop, so a submission's code runs only during the requests that are meant for it.
  */
 
@@ -27,8 +27,8 @@ import type {
   SandboxRequest,
   SandboxResponse,
 } from "../worker/sandbox-client/sandbox-protocol.ts";
-import { freezeTransitively, harden, omitStackTraceHeaders } from "./harden.ts";
-import { getUncountedSteps, loadInstances, sharedWithSubmission } from "./instances.ts";
+import { freezeTransitively, harden, simplifyStackTraceHeaders } from "./harden.ts";
+import { getUncountedSteps, loadInstances, sharedWithSubmission, takeHasCaught } from "./instances.ts";
 import { call, construct, getObject } from "./objects.ts";
 import { channel, exit, queryWorker } from "./worker-link.ts";
 
@@ -39,6 +39,7 @@ type Actor = ReturnType<typeof sim.createActor>;
 type HandlerFailure = Extract<sim.HandlerResult, { failure: unknown }>["failure"];
 
 let output: string[] = [];
+let isMuted = false;
 
 /** What the sandbox keeps for a node, from its first event until the node is dropped. */
 interface HostedNode {
@@ -64,17 +65,20 @@ let isHardened = false;
 function load(request: Extract<SandboxRequest, { type: "load" }>): unknown {
   const submission = request.submission as CompiledSubmission;
   if (!isHardened) {
-    if (canShareProcess(submission)) omitStackTraceHeaders();
+    if (canShareProcess(submission)) simplifyStackTraceHeaders();
     if (request.isCostTest) {
       installMeteredBuiltIns();
       setMeterEnabled(true);
       setMovesCharged(request.chargesMoves === true);
     }
     // The exploit tests pass "unlocked" to keep Node's globals, so that their attacks reach the defenses behind this one.
-    harden(argv[2] === "unlocked");
+    harden(
+      argv[2] === "unlocked",
+      submission.files.some(({ hasFloatArrays }) => hasFloatArrays),
+    );
     // A node can reach the classes of its context and of all that the context holds.
     const context = new sim.RecordingContext("", new WorkerRandom(0), new MeteredDisk(), () => true);
-    freezeTransitively(context, submissionConsole, sharedWithSubmission);
+    freezeTransitively([context, submissionConsole, sharedWithSubmission]);
     isHardened = true;
   }
   setSettings({ ...getSettings(), unloadableFiles: request.unloadableFiles });
@@ -213,6 +217,7 @@ function handleRequest(request: SandboxRequest): SandboxResponse {
     else if (request.type === "state") inspectNode(request.id, response);
     else if (request.type === "send-stack")
       response.value = nodes.get(getObject(request.id))?.sendStacks.get(request.to)?.stack;
+    else if (request.type === "mute") captureOutput(request.isMuted);
     else response.value = load(request);
   } catch (error) {
     response.thrown = serializeError(error);
@@ -228,7 +233,8 @@ function handleRequest(request: SandboxRequest): SandboxResponse {
   }
   const runaway = exercise.takeRunaway();
   if (runaway !== undefined) response.runaway = runaway;
-  if (output.length > 0) {
+  if (takeHasCaught()) response.hasCaught = true;
+  if (output.length > 0 || countOmittedLines() > 0) {
     response.output = output;
     response.omittedLines = countOmittedLines();
     captureOutput();
@@ -245,9 +251,10 @@ function respond(message: SandboxRequest | ProbedRequest): SandboxResponse {
   return response;
 }
 
-function captureOutput(): void {
+function captureOutput(mutes = isMuted): void {
+  isMuted = mutes;
   output = [];
-  resetOutput();
+  resetOutput(isMuted ? 0 : undefined);
   setOutputListener((line) => output.push(line));
 }
 

@@ -9,7 +9,13 @@ import type {
   SandboxRequest,
 } from "../worker/sandbox-client/sandbox-protocol.ts";
 import type { SubmissionExports } from "../worker/submission-exports.ts";
-import { createInstance, getFunctionInstance, retireFunctionInstance, spendBudget } from "./instances.ts";
+import {
+  createInstance,
+  getFrozenInstance,
+  getFunctionInstance,
+  retireFunctionInstance,
+  spendBudget,
+} from "./instances.ts";
 import { queryWorker } from "./worker-link.ts";
 
 type Callable = (...values: unknown[]) => unknown;
@@ -79,9 +85,11 @@ export function call(request: CallRequest, response: MutableResponse): void {
 }
 
 /** Instantiates one of the submission's classes, and returns the names of the instance's methods. */
-export function construct({ name, id, args }: Extract<SandboxRequest, { type: "construct" }>): string[] {
+export function construct(request: Extract<SandboxRequest, { type: "construct" }>): string[] {
+  const { name, id, args, sharesInstance } = request;
   releaseUnusedObjects();
-  const instance = Reflect.construct(createInstance()[name] as Callable, decodeArguments(args)) as object;
+  const modules = sharesInstance ? getFrozenInstance() : createInstance();
+  const instance = Reflect.construct(modules[name] as Callable, decodeArguments(args)) as object;
   objects.set(id, instance);
   hasNewObjects = true;
   return listMethods(instance);

@@ -38,6 +38,7 @@ const methods = {
   trace: print,
   table: print,
   dir: print,
+  dirxml: print,
   assert: (condition: unknown, ...values: unknown[]) => {
     if (!condition) print("Assertion failed:", ...values);
   },
@@ -49,6 +50,10 @@ const methods = {
   time: noop,
   timeLog: noop,
   timeEnd: noop,
+  timeStamp: noop,
+  profile: noop,
+  profileEnd: noop,
+  clear: noop,
 };
 
 type ConsoleHandler = (method: string, values: unknown[]) => void;
@@ -93,6 +98,11 @@ export function resetOutput(limit = defaultMaxLines, lineLength = defaultMaxLine
   buffered = [];
   lineCount = 0;
   write = (line) => buffered.push(line);
+}
+
+/** Returns whether further lines would only be counted. */
+export function isOutputFull(): boolean {
+  return redirect === undefined && printer === printFirstLines && lineCount >= maxLines;
 }
 
 /** Counts output lines that a sandbox discarded, so that the report can say how many were omitted. */

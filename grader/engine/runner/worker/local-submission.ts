@@ -17,6 +17,7 @@ import {
 import { copyValue } from "./call-values.ts";
 import { assertBuiltInsUnchanged, guardBuiltIns } from "./guard-built-ins.ts";
 import { InProcessSubmission, registerSubmission } from "./module-loader.ts";
+import { getSharing, isStateless, limitSharing, resetSharing, watchInstance } from "./sharing.ts";
 import type { SubmissionExports } from "./submission-exports.ts";
 
 type Callable = (...args: unknown[]) => unknown;
@@ -27,6 +28,7 @@ export async function loadForGrading(
   libraries: { [name: string]: unknown },
 ): Promise<SubmissionExports> {
   guardBuiltIns(libraries);
+  resetSharing("instance");
   const copies = Object.entries(libraries).map(([id, module]) => [
     id,
     id.startsWith("#protocol/") ? copyConstants(module as object) : module,
@@ -56,13 +58,21 @@ function copyConstants(module: object): object {
 /** Returns a new instance's exports. They choose the instance for each call as sandbox/objects.ts does. */
 function isolateExports(submission: InProcessSubmission): SubmissionExports {
   const first = submission.instantiate();
+  let hasChanged = false;
   const createInstance = () => {
     // Separate instances slow a simulation down, and without module state, nothing can tell them apart.
-    if (!submission.mayKeepState) return first;
+    if (!(submission.mayKeepState || hasChanged) || getSharing() === "instance") return first;
     return withoutCounting(() => submission.instantiateAgain());
   };
   const factories = new Set<string>();
   let functionInstance: SubmissionExports | undefined = first;
+  if (!submission.declarations) limitSharing("process");
+  else if (isStateless())
+    watchInstance(submission.declarations, () => {
+      // The test runs again, and must not see what it changed the first time.
+      functionInstance = undefined;
+      hasChanged = true;
+    });
   const createTraps = (name: string): ProxyHandler<Callable> => ({
     apply(_target, _self, args) {
       functionInstance ??= createInstance();

@@ -8,6 +8,7 @@ const script = `
     [iterators, "drop every filter find flatMap forEach map reduce some take toArray"],
     [Set.prototype, "difference intersection isDisjointFrom isSubsetOf isSupersetOf symmetricDifference union"],
     [Map.prototype, "getOrInsert getOrInsertComputed"],
+    [WeakMap.prototype, "getOrInsert getOrInsertComputed"],
     [globalThis, "Iterator"],
   ];
   const run = () => {
@@ -20,6 +21,7 @@ const script = `
     const chain = pairs.map((n, i) => n + i).filter((n) => n !== 4).take(2).toArray();
     const map = new Map([[1, 1]]);
     const values = [map.getOrInsert(1, 2), map.getOrInsertComputed(2, (key) => key + 1)];
+    values.push(new WeakMap().getOrInsert(map, 4), ...Iterator.concat(odd, b).drop(2));
     return { sets, relations, searches, chain, values, sum: a.values().reduce((x, y) => x + y) };
   };
   const native = run();

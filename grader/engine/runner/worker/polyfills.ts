@@ -97,6 +97,11 @@ addMissing(Iterator, {
   },
 });
 addMissing(globalThis, { Iterator });
+addMissing(globalThis.Iterator, {
+  *concat(...sources: Items[]) {
+    for (const source of sources) yield* source;
+  },
+});
 
 // Which of the two sets is walked decides the order of an intersection, so these follow the standard in that too.
 addMissing(Set.prototype, {
@@ -126,13 +131,14 @@ addMissing(Set.prototype, {
   },
 });
 
-addMissing(Map.prototype, {
-  getOrInsert(key: unknown, value: unknown) {
-    if (!this.has(key)) this.set(key, value);
-    return this.get(key);
-  },
-  getOrInsertComputed(key: unknown, compute: (key: unknown) => unknown) {
-    if (!this.has(key)) this.set(key, compute(key));
-    return this.get(key);
-  },
-});
+for (const prototype of [Map.prototype, WeakMap.prototype as Map<unknown, unknown>])
+  addMissing(prototype, {
+    getOrInsert(key: unknown, value: unknown) {
+      if (!this.has(key)) this.set(key, value);
+      return this.get(key);
+    },
+    getOrInsertComputed(key: unknown, compute: (key: unknown) => unknown) {
+      if (!this.has(key)) this.set(key, compute(key));
+      return this.get(key);
+    },
+  });

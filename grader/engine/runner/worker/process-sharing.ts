@@ -15,15 +15,15 @@ const statelessExports: { readonly [library: string]: readonly string[] } = {
 };
 
 /**
- * Returns whether the nodes of a submission are isolated from each other even if they all run in one process.
+ * Returns whether the nodes of a submission are isolated from each other in one process, until one catches an exception.
  *
  * They share no mutable object, but they do share a stack limit, a memory limit and a JIT compiler. Code that survives a
- * stack overflow or a failed allocation could measure how much is left, and so learn what other nodes have done.
+ * stack overflow or a failed allocation could measure how much is left, and the bits of a NaN show what V8 has optimized.
  */
 export function canShareProcess({ files }: CompiledSubmission): boolean {
   return files.every(
-    ({ canCatch, imports }) =>
-      !canCatch &&
+    ({ hasFloatArrays, imports }) =>
+      !hasFloatArrays &&
       imports.every(
         ({ from, names }) =>
           !from.startsWith("#lib/") || names.every(([name]) => statelessExports[from]?.includes(name)),

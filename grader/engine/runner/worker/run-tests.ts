@@ -2,6 +2,7 @@ import type { RunSettings } from "#engine/testkit/context/settings.ts";
 import type { SuiteTest } from "./chapter-modules.ts";
 import { countOmittedLines } from "./console.ts";
 import type { JournalEntry, TestOutcome } from "./journal.ts";
+import { runWithSharing } from "./sharing.ts";
 import { runTest } from "./test-outcome.ts";
 
 /** The settings that decide which of a suite's tests run. */
@@ -13,24 +14,31 @@ export type TestSelection = Pick<
 /**
  * Runs the selected tests of a suite in order, and passes the entries of its journal to `write`. A test that is left out
  * is recorded as pending. Returns the outcomes of the tests that ran, by title.
+ *
+ * @param takePass Returns the outcome of a test that has already passed elsewhere, and needn't run.
  */
 export async function runSelectedTests(
   suite: string,
   tests: readonly SuiteTest[],
   { finishedTests, onlyTest, stopAtFirstFailure = false, stepEnds = [] }: TestSelection,
   write: (entry: JournalEntry) => void,
+  takePass?: (index: number) => TestOutcome | undefined,
 ): Promise<Map<string, TestOutcome>> {
   const outcomes = new Map<string, TestOutcome>();
   let isStopped = false;
   let haveStepsPassed = true;
-  for (const { name, run } of tests) {
+  for (const [index, { name, run }] of tests.entries()) {
     if (finishedTests?.[suite]?.includes(name)) continue;
     if (isStopped || name !== (onlyTest ?? name)) {
       write({ event: "end", test: name, outcome: { status: "pending", message: "" } });
       continue;
     }
-    write({ event: "start", test: name });
-    const outcome = await runTest(run);
+    const outcome =
+      takePass?.(index) ??
+      (await runWithSharing(() => {
+        write({ event: "start", test: name });
+        return runTest(run);
+      }));
     outcomes.set(name, outcome);
     isStopped = stopAtFirstFailure && outcome.status !== "passed";
     if (haveStepsPassed && stepEnds.includes(name)) {

@@ -1,11 +1,13 @@
 /* Gives a submission the built-ins that engine/compiler/built-ins.ts lists, in a sandbox and everywhere else. */
 
 import { intlMembers, removedMembers, replacedGlobals } from "#engine/compiler/built-ins.ts";
-import { createFloatArrays } from "./float-arrays.ts";
 import "./polyfills.ts";
 
 // Cost tests replace this global with one that charges for copying, and the copies below are ours.
 const Bytes = Uint8Array;
+
+const viewBytes = (source: ArrayBuffer | ArrayBufferView) =>
+  ArrayBuffer.isView(source) ? new Bytes(source.buffer, source.byteOffset, source.byteLength) : source;
 
 /**
  * Returns replacements for the globals that are useful to a submission, but that can't be shared as they are. Node
@@ -27,23 +29,45 @@ export function createSafeGlobals(): { readonly [name: string]: unknown } {
       }
     },
     Intl: Object.fromEntries(intlMembers.map((name) => [name, Intl[name]])),
-    ...createFloatArrays(),
     atob: (text: unknown) => withPlainErrors(() => atob(String(text))),
     btoa: (text: unknown) => withPlainErrors(() => btoa(String(text))),
-    structuredClone: (value: unknown) => withPlainErrors(() => structuredClone(value)),
+    structuredClone: (value: unknown, options?: { transfer?: ArrayBuffer[] }) =>
+      withPlainErrors(() => structuredClone(value, { transfer: [...(options?.transfer ?? [])] })),
     TextEncoder: class TextEncoder {
+      get encoding(): string {
+        return "utf-8";
+      }
       encode(text: unknown = ""): Uint8Array {
         // The copy has a buffer of its own, whereas Node's may be part of a pool.
         return withPlainErrors(() => new Bytes(encoder.encode(String(text))));
       }
+      encodeInto(text: unknown, target: Uint8Array): { read: number; written: number } {
+        const bytes = new Bytes(target.length);
+        const { read, written } = withPlainErrors(() => encoder.encodeInto(String(text), bytes));
+        target.set(bytes.subarray(0, written));
+        return { read, written };
+      }
     },
     TextDecoder: class TextDecoder {
       readonly #decoder;
-      constructor(encoding: unknown = "utf-8") {
-        this.#decoder = withPlainErrors(() => new NodeTextDecoder(String(encoding)));
+      constructor(encoding: unknown = "utf-8", options?: TextDecoderOptions) {
+        const flags = { fatal: Boolean(options?.fatal), ignoreBOM: Boolean(options?.ignoreBOM) };
+        this.#decoder = withPlainErrors(() => new NodeTextDecoder(String(encoding), flags));
       }
-      decode(bytes: Uint8Array | ArrayBuffer = new Bytes()): string {
-        return withPlainErrors(() => this.#decoder.decode(new Bytes(bytes as ArrayBuffer)));
+      get encoding(): string {
+        return this.#decoder.encoding;
+      }
+      get fatal(): boolean {
+        return this.#decoder.fatal;
+      }
+      get ignoreBOM(): boolean {
+        return this.#decoder.ignoreBOM;
+      }
+      decode(source: ArrayBuffer | ArrayBufferView = new Bytes(), options?: TextDecodeOptions): string {
+        if (!ArrayBuffer.isView(source) && !(source instanceof ArrayBuffer))
+          throw new TypeError("decode takes an ArrayBuffer or a view of one, such as a Uint8Array");
+        const bytes = new Bytes(viewBytes(source) as ArrayBuffer);
+        return withPlainErrors(() => this.#decoder.decode(bytes, { stream: Boolean(options?.stream) }));
       }
     },
   };
@@ -97,12 +121,14 @@ export function createShadowingGlobals(
   return shadows;
 }
 
-/** Replaces an error that `call` throws with an ordinary one that has the same name and message. */
+/** Replaces an error that `call` throws with an ordinary one that has the same name, message and code. */
 function withPlainErrors<T>(call: () => T): T {
   try {
     return call();
   } catch (error) {
-    const { name, message } = Object(error) as Error;
-    throw Object.assign(new Error(String(message)), { name: String(name) });
+    const { name, message, code } = Object(error);
+    const ErrorClass = [TypeError, RangeError].find((type) => type.name === name) ?? Error;
+    const fields = { name: String(name), ...(Object(code) !== code && code !== undefined && { code }) };
+    throw Object.assign(new ErrorClass(String(message)), fields);
   }
 }

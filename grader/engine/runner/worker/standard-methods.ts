@@ -61,17 +61,34 @@ const standardMethods: { readonly [owner: string]: string } = {
   "Error.prototype": "toString",
 };
 
+/** The listed methods and the globals that this engine is too old for, by their last names. */
+const missingNames = new Map<string, string>();
+
 /** Deletes all other methods of the built-ins that a submission has, in the whole process. */
 export function deleteNewerMethods(): void {
   const globals = [...engineGlobals].filter((name) => name !== "globalThis");
-  for (const name of globals) deleteUnlisted(name, Reflect.get(globalThis, name));
+  for (const name of globals) {
+    if (!(name in globalThis)) missingNames.set(name, name);
+    deleteUnlisted(name, Reflect.get(globalThis, name));
+  }
   deleteUnlisted("TypedArray", Object.getPrototypeOf(Int8Array));
 }
 
 function deleteUnlisted(name: string, owner: { readonly prototype?: object } | undefined): void {
   if (Object(owner) !== owner || owner === undefined) return;
-  const kept = new Set(["constructor", "prototype", ...(standardMethods[name]?.split(/\s+/) ?? [])]);
+  const listed = standardMethods[name]?.split(/\s+/) ?? [];
+  const kept = new Set(["constructor", "prototype", ...listed]);
   for (const [key, { value }] of Object.entries(Object.getOwnPropertyDescriptors(owner)))
     if (typeof value === "function" && !kept.has(key)) Reflect.deleteProperty(owner, key);
+  for (const key of listed) if (!(key in owner)) missingNames.set(key, `${name}.${key}`);
   deleteUnlisted(`${name}.prototype`, owner.prototype);
+}
+
+/** Adds the cause to an engine's complaint about a built-in that Node has, and that this browser lacks. */
+export function blameBrowser(message: string): string {
+  const [, called, named] =
+    /(\w+) is not (?:a function|defined)|Can't find variable: (\w+)/.exec(message) ?? [];
+  const missing = missingNames.get(called ?? named ?? "");
+  if (missing === undefined) return message;
+  return `${message.replace(/\.$/, "")}. This browser lacks ${missing}, which Node has: update the browser, or grade in a terminal.`;
 }

@@ -1,3 +1,5 @@
+import { blameBrowser } from "./standard-methods.ts";
+
 /** Matches V8's, Firefox's and Safari's errors for using a variable in its temporal dead zone. */
 const uninitializedMessage =
   /(?:Cannot access|can't access lexical declaration) '([^']+)' before initialization\.?/;
@@ -13,7 +15,7 @@ const guardedObject = /__writeTarget\(\.\.\.\)/g;
 
 /** Replaces an engine's complaint about a variable with one that is the same in every engine, and says what to do. */
 export function explainVariableError(message: string): string {
-  return message
+  return blameBrowser(message)
     .replace(guardedWrite, "(assigned value)")
     .replace(guardedObject, "the object")
     .replace(

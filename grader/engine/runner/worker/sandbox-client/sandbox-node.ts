@@ -8,6 +8,7 @@ import {
 } from "#lib/sim";
 import { encodeArgument } from "../call-arguments.ts";
 import { isCallable } from "../call-values.ts";
+import { getSharing } from "../sharing.ts";
 import { applyResponse, callRemote } from "./sandbox-calls.ts";
 import { replayComponentEvent, replayEffect, replayReads } from "./sandbox-effects.ts";
 import type { SandboxPool, SandboxProcess } from "./sandbox-pool.ts";
@@ -39,6 +40,7 @@ export class RemoteNode {
       name,
       id: this.#id,
       args: args.map(encodeArgument),
+      sharesInstance: getSharing() === "instance",
     });
     this.#sandbox.track(this, this.#id);
     applyResponse(response);

@@ -5,10 +5,12 @@ import { exportProbeSettings, importProbeHits } from "#engine/testkit/context/pr
 import { removePath } from "#support/move-file.mjs";
 import { readOutputSync, Subprocess } from "#support/subprocess.ts";
 import { collectGarbage } from "../collect-garbage.ts";
+import { isOutputFull } from "../console.ts";
 import { writeOrDie } from "../liveness/disk-failure.ts";
 import { lastLocation } from "../liveness/last-location.ts";
 import { endWorker } from "../liveness/process-death.ts";
 import { reportLoading } from "../module-loader.ts";
+import { getSharing, limitSharing } from "../sharing.ts";
 import { keepOnWorkerCore } from "./cpu-affinity.ts";
 import { LineChannel } from "./line-channel.ts";
 import type { SandboxQuery, SandboxRequest, SandboxResponse } from "./sandbox-protocol.ts";
@@ -27,6 +29,16 @@ const maxResponseBytes = 64e6;
 /** Pinning a process to a core takes a few milliseconds, so it is only done for one that is busy. */
 const requestsPerPinning = 512;
 
+let isGradedRun = false;
+
+/**
+ * Says whether marks are at stake, in which case `console` does nothing in a sandbox. Node's formatter ignores some
+ * exceptions of the code that it calls, and could stand in for a `try` that isn't reported.
+ */
+export function setGradedRun(isGraded: boolean): void {
+  isGradedRun = isGraded;
+}
+
 /** A handle on one sandboxed process that runs a submission. */
 export class SandboxProcess {
   readonly #process: Subprocess;
@@ -35,6 +47,7 @@ export class SandboxProcess {
   /** The proxy of each remote object, by id. */
   readonly #proxies = new Map<number, WeakRef<object>>();
   #isReady = false;
+  #isMuted = false;
   #requestCount = 0;
   #core: number | undefined;
   /** The functions that have returned objects with methods. */
@@ -91,6 +104,10 @@ export class SandboxProcess {
    * that the grader handles the crash exactly as it would without a sandbox.
    */
   sendRaw(text: string, onQuery: QueryHandler = () => null): SandboxResponse {
+    if (this.#isMuted !== (isGradedRun || isOutputFull())) {
+      this.#isMuted = !this.#isMuted;
+      this.sendRaw(JSON.stringify({ type: "mute", isMuted: this.#isMuted } satisfies SandboxRequest));
+    }
     lastLocation[2] = this.#process.pid ?? 0;
     this.#channel.send(text);
     for (;;) {
@@ -100,7 +117,10 @@ export class SandboxProcess {
       this.#isReady = true;
       if (!("query" in message)) {
         lastLocation[2] = 0;
-        return message;
+        if (message.hasCaught) limitSharing("nothing");
+        // This is what a write to the frozen instance throws.
+        if (message.thrown?.name === "TypeError") limitSharing("process");
+        return isGradedRun && message.omittedLines ? { ...message, omittedLines: 0 } : message;
       }
       this.#channel.send(
         JSON.stringify(message.query === "unused" ? this.#takeUnusedIds() : onQuery(message)),
@@ -173,14 +193,12 @@ const roundRobinSize = 6;
 const maxProcesses = 24;
 
 /**
- * The sandboxes of one submission. Each incarnation of a node gets its own instance of the submission's modules, so nodes
- * can't share variables or keep memory across a crash. Most submissions need only one process for all of them, which is
- * much faster. For the others, each incarnation also gets its own process; see process-sharing.ts.
+ * The sandboxes of one submission. Most submissions need only one process for all of their nodes, which is much faster.
+ * For the others, each incarnation gets its own; see process-sharing.ts and sharing.ts.
  */
 export class SandboxPool {
   readonly #command: SandboxCommand;
   readonly #loadRequest: string;
-  readonly #canShareProcess: boolean;
   /** The processes that host nodes and other objects, oldest first. */
   readonly #processes: SandboxProcess[] = [];
   #nextTurn = 0;
@@ -189,8 +207,7 @@ export class SandboxPool {
   #functionSandbox: SandboxProcess | undefined;
 
   /** `loadRequest` is the serialized request that loads the submission into a new process. */
-  constructor(command: SandboxCommand, loadRequest: string, canShareProcess: boolean) {
-    this.#canShareProcess = canShareProcess;
+  constructor(command: SandboxCommand, loadRequest: string) {
     this.#command = command;
     this.#loadRequest = loadRequest;
   }
@@ -216,7 +233,7 @@ export class SandboxPool {
 
   /** Returns the shared process, or else the oldest one that hasn't yet hosted a node in this run. */
   acquireForNode(run: object | undefined): SandboxProcess {
-    if (this.#canShareProcess) return this.#functionSandbox as SandboxProcess;
+    if (getSharing() !== "nothing") return this.#functionSandbox as SandboxProcess;
     const free = run
       ? this.#processes.find((candidate) => candidate.run !== run)
       : this.#processes[this.#nextTurn++ % roundRobinSize];

@@ -12,7 +12,11 @@ export type SandboxRequest =
       readonly name: string;
       readonly id: number;
       readonly args: readonly EncodedArgument[];
+      /** Whether the node may use the frozen instance of the modules, instead of one of its own. */
+      readonly sharesInstance: boolean;
     }
+  /** While `console` is muted, it only counts its calls. */
+  | { readonly type: "mute"; readonly isMuted: boolean }
   | EventRequest
   | { readonly type: "state"; readonly id: number }
   /** Asks for the stack trace of a node's first `send` to the given recipient. */
@@ -80,7 +84,7 @@ export type SandboxQuery =
 
 /**
  * A sandbox's response. The submission may have forged any of it, so each field must be something that honest code
- * could have caused anyway. The one exception is `steps`, which harden.ts protects.
+ * could have caused anyway. The exceptions are `steps` and `hasCaught`, which harden.ts protects.
  */
 export interface SandboxResponse {
   readonly value?: unknown;
@@ -102,6 +106,8 @@ export interface SandboxResponse {
   };
   /** Whether the handler returned a promise, which the simulator rejects. */
   readonly isPromise?: true;
+  /** Whether a `try` met an exception, and so could have measured what the nodes of a process share. */
+  readonly hasCaught?: true;
   /** The arguments that the call mutated. */
   readonly changed?: readonly ChangedArgument[];
   /** An object whose method `read` returns the call's result (0) or one of its arguments (from 1), as it is by then. */

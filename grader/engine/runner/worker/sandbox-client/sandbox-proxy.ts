@@ -15,6 +15,7 @@ import { registerProbes } from "#engine/testkit/context/probe-counters.ts";
 import { getSettings } from "#engine/testkit/context/settings.ts";
 import { insertCostProbes } from "../metering/step-counters.ts";
 import { canShareProcess } from "../process-sharing.ts";
+import { resetSharing } from "../sharing.ts";
 import type { LoadedSubmission, SubmissionExports } from "../submission-exports.ts";
 import { applyResponse, callBatch, callRemote } from "./sandbox-calls.ts";
 import { RemoteNode } from "./sandbox-node.ts";
@@ -46,7 +47,8 @@ export function createSandboxProxy(
   });
   // Never reuse processes for another submission, or the first could leave information behind for the second.
   if (loadRequest !== currentLoadRequest) closeSandboxes();
-  currentPool ??= new SandboxPool(command, loadRequest, canShareProcess(submission));
+  currentPool ??= new SandboxPool(command, loadRequest);
+  resetSharing(canShareProcess(submission) ? "instance" : "nothing");
   currentLoadRequest = loadRequest;
   const { value, output, omittedLines } = currentPool.loadSubmission(
     submission.files.map(({ file }) => file),
@@ -69,7 +71,7 @@ export function createSandboxProxy(
         isCostTest: true,
         chargesMoves: getMovesCharged(),
       };
-      const pool = new SandboxPool(command, JSON.stringify(request), canShareProcess(submission));
+      const pool = new SandboxPool(command, JSON.stringify(request));
       try {
         pool.loadSubmission([]);
         use(Object.fromEntries(Object.keys(exports).map((name) => [name, createExportProxy(name, pool)])));
