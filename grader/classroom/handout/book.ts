@@ -1,15 +1,15 @@
-import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { packArchive, readArchive } from "#engine/course/book-archive.ts";
 import { listChapters, listSubstituteFolders, readPristineStubs } from "#engine/course/chapters.ts";
 import { listFiles } from "#engine/course/list-files.ts";
 import { folders, isSuiteTest, projectRoot, statePath } from "#engine/course/paths.ts";
-import { removePath } from "#support/move-file.mjs";
 import { formatAssignedParts } from "./build.ts";
 import { assertNoLeaksInBook, collectSecretLines, isSolutionNote, type SecretLines } from "./leak-scan.ts";
 import { listOmittedLayers, readOmittedProtocols } from "./omitted-layers.ts";
 import type { HandoutOptions } from "./options.ts";
+import { withScratchFolder } from "./scratch-folder.ts";
 import { removeDeadLinks } from "./strip-text.ts";
 
 /**
@@ -26,9 +26,7 @@ export async function buildBookArchive(
 ): Promise<Buffer | undefined> {
   if (options.suites === "none") return undefined;
   const sources = [...collectSources(root, options.chapters), ...formatAssignedParts(options)];
-  mkdirSync(statePath(projectRoot), { recursive: true });
-  const course = mkdtempSync(statePath(projectRoot, "course-"));
-  try {
+  return await withScratchFolder(projectRoot, async (course) => {
     for (const [path, content] of sources) {
       mkdirSync(dirname(join(course, path)), { recursive: true });
       writeFileSync(join(course, path), content);
@@ -39,12 +37,11 @@ export async function buildBookArchive(
       /* @vite-ignore */ pathToFileURL(join(course, folders.book, "site/write-book.ts")).href
     );
     await writeBook(course, { cacheRoot: projectRoot, onProgress: console.error });
+    console.error("Packing the book, and scanning it for leaks");
     const archive = packArchive(statePath(course, "book"));
     assertNoLeaksInBook(readArchive(archive), secrets ?? collectSecretLines(root, "open"));
     return archive;
-  } finally {
-    removePath(course);
-  }
+  });
 }
 
 /** Returns the course's source files without the unselected chapters, and with pristine stubs in exercises/. */

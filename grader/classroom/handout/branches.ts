@@ -1,16 +1,15 @@
-import { mkdirSync, mkdtempSync } from "node:fs";
-import { join } from "node:path";
 import { handoutManifestFile, listChapters } from "#engine/course/chapters.ts";
-import { folders, statePath } from "#engine/course/paths.ts";
+import { folders } from "#engine/course/paths.ts";
 import { parseManifest } from "#engine/course/releases/handout-manifest.ts";
 import { joinWords } from "#lib/text";
-import { removePath } from "#support/move-file.mjs";
 import { UsageError } from "#support/usage-error.ts";
 import { type GitEntries, type GitEntry, GitRepository } from "#update/git.ts";
 import { buildBookArchive } from "./book.ts";
-import { buildHandout } from "./build.ts";
+import { buildOrReuseHandout } from "./cached-build.ts";
 import { checkGeneratedFiles } from "./check-generated.ts";
 import { collectSecretLines, findLeaksInHistory, isSolutionNote, type SecretLines } from "./leak-scan.ts";
+import { listPublishedStubs } from "./published-stubs.ts";
+import { withScratchFolder } from "./scratch-folder.ts";
 import { type HandoutSelection, selectWork } from "./select-work.ts";
 
 /** The outcome of updating one generated branch. */
@@ -36,17 +35,17 @@ export async function updateBranches(
   const repository = new GitRepository(root);
   const source = repository.run(["rev-parse", "HEAD"]);
   for (const name of ["handout", "solutions"] as const) assertBranchIsOurs(repository, name);
-  const parent = statePath(root);
-  mkdirSync(parent, { recursive: true });
-  const folder = mkdtempSync(join(parent, "branches-"));
-  try {
+  return await withScratchFolder(root, async (folder) => {
     repository.exportCommit(source, folder);
     const options = { ...(await selectCommittedWork(root, folder, selection)), suites: "sealed" } as const;
     if (selection.chapters === undefined) assertNoNewChapters(repository, options.chapters);
     const notes = await checkGeneratedFiles(folder, options.chapters, "Then commit, and build again.");
-    const secrets = collectSecretLines(folder, options.suites, root);
-    const tree = await buildHandout(folder, options, await buildBook(folder, options, secrets), secrets);
-    if (repository.findTip("handout") !== undefined) assertHistoryHasNoLeaks(repository, secrets);
+    const published = listPublishedStubs(root);
+    const tree = await buildOrReuseHandout(folder, options, published, buildBook);
+    if (repository.findTip("handout") !== undefined) {
+      console.error("Scanning the history of the branch handout for leaks");
+      assertHistoryHasNoLeaks(repository, collectSecretLines(folder, options.suites, published));
+    }
     const numbers = options.chapters.map((slug) => slug.slice(0, 2)).join(", ");
     const ids = repository.writeBlobs([...tree.values()]);
     const entries = [...tree.keys()].map((path, i): [string, GitEntry] => [
@@ -64,9 +63,7 @@ export async function updateBranches(
         source,
       ),
     ];
-  } finally {
-    removePath(folder);
-  }
+  });
 }
 
 /** Selects the work from the `exported` commit. If only the working tree has it, the selection isn't what is wrong. */

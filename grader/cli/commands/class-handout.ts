@@ -1,7 +1,8 @@
 import { resolve } from "node:path";
-import { buildBookArchive } from "#classroom/handout/book.ts";
-import { buildHandout, writeHandout } from "#classroom/handout/build.ts";
+import { writeHandout } from "#classroom/handout/build.ts";
+import { buildOrReuseHandout } from "#classroom/handout/cached-build.ts";
 import { checkGeneratedFiles } from "#classroom/handout/check-generated.ts";
+import { listPublishedStubs } from "#classroom/handout/published-stubs.ts";
 import { selectWork } from "#classroom/handout/select-work.ts";
 import type { SuiteMode } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
@@ -48,7 +49,7 @@ export async function command(args: string[]): Promise<number> {
     throw new UsageError("--out points to the workbook itself. Choose another folder.");
   const options = { ...(await selectWork(projectRoot, values)), suites };
   const notes = await checkGeneratedFiles(projectRoot, options.chapters, "Then build again.");
-  const tree = await buildHandout(projectRoot, options, await buildBookArchive(projectRoot, options));
+  const tree = await buildOrReuseHandout(projectRoot, options, listPublishedStubs(projectRoot));
   if (readManifest(folder)) {
     const source = { origin: "this build", files: tree, executables: new Set<string>() };
     for (const line of await updateWorkbook(folder, { source, now: new Date() })) console.log(line);

@@ -23,7 +23,7 @@ export function packArchive(folder: string): Buffer {
   const length = Buffer.alloc(4);
   length.writeUInt32LE(index.length);
   // The recorded traces resemble each other, so a window that spans all of them compresses about 15 times.
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 6, [constants.BROTLI_PARAM_LGWIN]: 24 };
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 5, [constants.BROTLI_PARAM_LGWIN]: 24 };
   return brotliCompressSync(Buffer.concat([length, index, ...contents]), { params });
 }
 
