@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { hashFile, hashTexts } from "#engine/build/bundle-cache.mjs";
+import { pathDefinitionFile } from "#engine/course/chapters.ts";
 import { folders, suiteFolders } from "#engine/course/paths.ts";
 
 /**
@@ -84,9 +85,13 @@ export class BookSources {
   hash(wanted: readonly SourceKind[], chapters?: readonly string[]): string {
     const id = `${wanted} ${chapters}`;
     if (!this.#hashes.has(id)) {
-      const files = this.#files.filter(
-        ({ kind, chapter }) => wanted.includes(kind) && (!chapter || !chapters || chapters.includes(chapter)),
-      );
+      // A recording is the slowest to build, and a class's deadlines and the other chapters' exercises don't affect it.
+      const isRecording = chapters !== undefined && !wanted.includes("text");
+      const files = this.#files.filter(({ path, kind, chapter }) => {
+        if (isRecording && path === `${folders.suites}/${pathDefinitionFile}`) return false;
+        const owner = chapter ?? (isRecording ? /^exercises\/(\d\d)-/.exec(path)?.[1] : undefined);
+        return wanted.includes(kind) && (!owner || !chapters || chapters.includes(owner));
+      });
       this.#hashes.set(id, hashTexts([files.map(({ path, hash }) => `${path} ${hash}`).join("\n")]));
     }
     return this.#hashes.get(id) as string;
