@@ -69,6 +69,7 @@ const absenceReasons: readonly (readonly [names: RegExp, reason: string])[] = [
   ],
   [/^(Storage|(local|session)Storage)$/, "it would outlive a crash, so use ctx.disk"],
   [/^[Nn]avigator$/, "it describes the real machine, whereas a node knows only its ctx"],
+  [/^(module|exports|__dirname|__filename)$/, "only CommonJS has it, so use `import` and `export`"],
   [/^URLPattern$/, "a node has no URLs, so use a regular expression"],
 ];
 
