@@ -31,7 +31,13 @@ export function createRandomFunctions(realm: Realm) {
   const drawHex = () => randomFillSync(Buffer.alloc(16)).toString("hex");
   // The third group starts with the version, and the fourth with the variant (RFC 9562, section 4).
   const formatUuid = (version: number, hex: string) =>
-    `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${version}${hex.slice(13, 16)}-${random.pick([..."89ab"])}${hex.slice(17, 20)}-${hex.slice(20)}`;
+    [
+      hex.slice(0, 8),
+      hex.slice(8, 12),
+      version + hex.slice(13, 16),
+      random.pick([..."89ab"]) + hex.slice(17, 20),
+      hex.slice(20),
+    ].join("-");
   return {
     randomBytes,
     pseudoRandomBytes: randomBytes,

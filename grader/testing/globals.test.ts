@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { listNodeGlobals } from "#engine/compiler/test-globals.ts";
+import { listNodeGlobals } from "#engine/runner/test-globals.ts";
 import { driveCluster } from "#lib/testing";
 import { readOutputSync } from "#support/subprocess.ts";
 import { createTestFolder } from "#support/test-folder.ts";

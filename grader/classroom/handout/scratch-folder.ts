@@ -4,7 +4,7 @@ import { statePath } from "#engine/course/paths.ts";
 import { removeFolder, removeStaleRunFolders } from "#engine/runner/pool.ts";
 import { onTerminationSignal } from "#support/on-signal.ts";
 
-/** Calls `use` with a new folder in .workbook, which is deleted even if the command is stopped. After a kill, the next command does that. */
+/** Calls `use` with a new folder, which is deleted even if the command is stopped. After a kill, the next command does that. */
 export async function withScratchFolder<T>(root: string, use: (folder: string) => Promise<T>): Promise<T> {
   const parent = statePath(root, "runs");
   mkdirSync(parent, { recursive: true });

@@ -6,7 +6,6 @@ import { isInertModule, readExports } from "./dependencies.ts";
 import { findTodos, insertTodoLocations } from "./find-todos.ts";
 import { findUnclosedBrace } from "./find-unclosed-brace.ts";
 import { chooseLayers, linkLayers } from "./link-layers.ts";
-import { listDeclarations } from "./plain-module.ts";
 import { findRestrictionViolations, type RestrictionOptions } from "./restrictions.ts";
 import { listStateValues } from "./shared-state.ts";
 import type {
@@ -20,6 +19,7 @@ import { findCostProbes } from "./transforms/cost-probes.ts";
 import { guardWrites, writeGuardPrologue } from "./transforms/guard-writes.ts";
 import { describeFunctions, insertProbes } from "./transforms/insert-probes.ts";
 import { instrument, instrumentationPrologue } from "./transforms/instrument.ts";
+import { listDeclarations } from "./transforms/plain-module.ts";
 import { reportCatches } from "./transforms/report-catches.ts";
 import { rewriteModuleSyntax } from "./transforms/rewrite-modules.ts";
 import { stripTypes } from "./transforms/strip-types.ts";

@@ -26,7 +26,7 @@ export interface ResourceLimits {
 /** A sandbox reports its steps only when a call returns, so this factor must cover a call that uses its whole budget. */
 const sandboxedTestScale = 8;
 
-/** Crossing into a sandbox adds time to every call, but doesn't slow down the submission's own code. */
+/** This leaves room for colder caches and frozen built-ins. The crossings themselves have an allowance in sandbox-pool.ts. */
 const sandboxedPartScale = 2;
 
 /** Returns the default limits, scaled up for extra runs and for sandboxing. */

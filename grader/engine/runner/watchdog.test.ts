@@ -7,7 +7,7 @@ import { getDefaultLimits } from "./limits.ts";
 import { maxSlowdown, measureSlowdown } from "./machine-speed.ts";
 import { Watchdog } from "./watchdog.ts";
 import type { JournalEntry } from "./worker/journal.ts";
-import { getHeartbeatPath } from "./worker/liveness/heartbeat-file.ts";
+import { computeChargedMs, getHeartbeatPath } from "./worker/liveness/heartbeat-file.ts";
 
 const suite = "90.1";
 
@@ -127,4 +127,10 @@ test("a test that starts while the machine is measured isn't killed for the time
   expect(watchdog.kills.size).toBe(0);
   vi.advanceTimersByTime(4000);
   expect(watchdog.kills.get(suite)?.reason).toBe("unresponsive");
+});
+
+test("the allowance for crossing into a sandbox isn't charged, up to nine tenths of the CPU time", () => {
+  const idle = { location: 0, cpuMs: 0, idleMs: 0, residentBytes: 0, hotLocation: -1 };
+  const charge = (allowedMs: number) => computeChargedMs(100, idle, { ...idle, cpuMs: 100, allowedMs });
+  expect([0, 60, 500].map(charge)).toEqual([100, 40, 10]);
 });

@@ -3,7 +3,7 @@ import { bundleProgram, bundleProtocol } from "../build/bundle-cache.mjs";
 import { getSuitesScript } from "../course/chapters.ts";
 import { listLayerSlugs } from "../course/layers.ts";
 import { statePath } from "../course/paths.ts";
-import { Assistant } from "./assistant.ts";
+import { Assistant } from "./assistant/assistant.ts";
 import type { Pool, PoolJob, PoolResult, SuiteResult, WorkerDeath } from "./pool.ts";
 import type { WorkerResponse } from "./worker/main.ts";
 import type { SandboxCommand } from "./worker/sandbox-client/sandbox-pool.ts";

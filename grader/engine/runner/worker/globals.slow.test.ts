@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { getMemberAdvice, isSubmissionGlobal } from "#engine/compiler/built-ins.ts";
 import { compileFiles } from "#engine/compiler/compile-files.ts";
-import { listNodeGlobals } from "#engine/compiler/test-globals.ts";
 import { typeCheck } from "#engine/compiler/type-check.ts";
 import { chapterPath, projectRoot } from "#engine/course/paths.ts";
 import { readOutputSync } from "#support/subprocess.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { checkSandboxSupport, createSandboxCommand } from "../sandbox/launch.ts";
+import { listNodeGlobals } from "../test-globals.ts";
 import { loadSubmission } from "./module-loader.ts";
 import { closeSandboxes, createSandboxProxy } from "./sandbox-client/sandbox-proxy.ts";
 
@@ -78,7 +78,8 @@ const idioms = [
   "((b) => [structuredClone(b, { transfer: [b] }).byteLength, b.byteLength])(new ArrayBuffer(4))",
   "((d) => d.decode(Uint8Array.of(0xc3), { stream: true }) + d.decode(Uint8Array.of(0xa9)))(new TextDecoder())",
   "[false, true].map((ignoreBOM) => new TextDecoder('utf8', { ignoreBOM }).decode(Uint8Array.of(0xef, 0xbb, 0xbf)).length)",
-  "[Uint16Array.of(0x6261), new DataView(Uint8Array.of(97, 98).buffer, 1), Uint8Array.of(99).buffer].map((b) => new TextDecoder().decode(b))",
+  "[Uint16Array.of(0x6261), new DataView(Uint8Array.of(97, 98).buffer, 1), Uint8Array.of(99).buffer]" +
+    ".map((b) => new TextDecoder().decode(b))",
   "((d) => [d.encoding, d.fatal, d.ignoreBOM, new TextEncoder().encoding])(new TextDecoder('UTF-16LE', { fatal: true }))",
   "((b) => [new TextEncoder().encodeInto('aéé', b.subarray(1)), [...b]])(Uint8Array.of(7, 7, 7, 7, 7))",
   "fail(() => new TextDecoder('utf-8', { fatal: true }).decode(Uint8Array.of(255)))",

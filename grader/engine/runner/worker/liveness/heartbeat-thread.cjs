@@ -8,6 +8,7 @@ let { file } = workerData;
 const locationSlot = 0;
 const idleSlot = 1;
 const sandboxSlot = 2;
+const allowanceSlot = 3;
 const slots = new Int32Array(shared);
 let descriptor;
 
@@ -84,6 +85,7 @@ function writeHeartbeat() {
     slots[idleSlot] * intervalMs + sandboxUsage.idleMs,
     process.memoryUsage.rss() + sandboxUsage.bytes,
     sampleHotLocation(),
+    slots[allowanceSlot],
   ];
   try {
     descriptor ??= openSync(file, "w");

@@ -29,6 +29,13 @@ const maxResponseBytes = 64e6;
 /** Pinning a process to a core takes a few milliseconds, so it is only done for one that is busy. */
 const requestsPerPinning = 512;
 
+/**
+ * What a request may cost without counting toward the time limits, in ms. It is more than crossing into a sandbox takes, so
+ * that code with many cheap events meets the same limits as at home.
+ */
+const crossingAllowanceMs = { perRequest: 0.08, perCharacter: 0.00005 };
+let allowedMs = 0;
+
 let isGradedRun = false;
 
 /**
@@ -111,12 +118,16 @@ export class SandboxProcess {
     lastLocation[2] = this.#process.pid ?? 0;
     this.#channel.send(text);
     for (;;) {
-      const message = parseMessage(this.#channel.receive());
+      const line = this.#channel.receive();
+      const message = parseMessage(line);
       if (message === undefined) this.#onLost();
       // From the first message on, submitted code may be running, so a death is no longer a failure to start.
       this.#isReady = true;
       if (!("query" in message)) {
+        const { perRequest, perCharacter } = crossingAllowanceMs;
+        allowedMs += perRequest + perCharacter * (text.length + (line as string).length);
         lastLocation[2] = 0;
+        lastLocation[3] = allowedMs;
         if (message.hasCaught) limitSharing("nothing");
         // This is what a write to the frozen instance throws.
         if (message.thrown?.name === "TypeError") limitSharing("process");

@@ -30,9 +30,10 @@ interface Source {
   readonly names: readonly string[];
 }
 
-/** Returns a function that generates statements whose results don't depend on the order of the rows. */
-export function createStatementGenerator(seed: number): () => string {
-  const random = new Stream(seed, "sql");
+const getColumn = ({ alias, names }: Source, position: number) => `${alias}.${names[position]}`;
+
+/** Returns functions that draw something for the column at a position. */
+function createValueGenerator(random: Stream) {
   const choose = (...choices: (() => string)[]) => random.pick(choices)();
   const drawNumber = () => String(random.int(6) - 1);
   const drawString = () => `'${random.pick(["x", "X", "y", "1", "01", "it''s", ""])}'`;
@@ -51,9 +52,16 @@ export function createStatementGenerator(seed: number): () => string {
       () => `(${drawValue(position)})::${drawType(position)}`,
       () => (isNumeric(position) ? random.pick(["'2'", "1.0", "1.5", "1 + 1"]) : "lower('X')"),
     );
-  const getColumn = ({ alias, names }: Source, position: number) => `${alias}.${names[position]}`;
-  const listColumns = (source: Source) => columns.map((_, i) => getColumn(source, i)).join(", ");
   const drawSimilar = (position: number) => position ^ random.int(2);
+  return { choose, drawValue, drawType, drawConstant, drawSimilar };
+}
+
+/** Returns functions that draw the clauses of a query. `depth` limits the nesting. */
+function createClauseGenerator(
+  random: Stream,
+  drawSelect: (scope: readonly Source[], depth: number) => string,
+) {
+  const { choose, drawType, drawConstant, drawSimilar } = createValueGenerator(random);
 
   function drawSource(scope: readonly Source[], depth: number): Source {
     const aliases = [...tableNames, "a", '"p.a"', '"(x) {"', '":y"', "p_1", "public", "excluded"];
@@ -109,6 +117,13 @@ export function createStatementGenerator(seed: number): () => string {
     );
   }
 
+  return { drawSource, drawCondition };
+}
+
+function createQueryGenerator(random: Stream) {
+  const { choose, drawSimilar } = createValueGenerator(random);
+  const { drawSource, drawCondition } = createClauseGenerator(random, drawSelect);
+
   function drawSelect(scope: readonly Source[], depth: number): string {
     const first = drawSource(scope, depth);
     const second = drawSource([...scope, first], depth);
@@ -136,6 +151,14 @@ export function createStatementGenerator(seed: number): () => string {
     );
   }
 
+  return { drawSource, drawCondition, drawSelect };
+}
+
+/** Returns a function that generates statements whose results don't depend on the order of the rows. */
+export function createStatementGenerator(seed: number): () => string {
+  const random = new Stream(seed, "sql");
+  const { choose, drawValue } = createValueGenerator(random);
+  const { drawSource, drawCondition, drawSelect } = createQueryGenerator(random);
   let count = 0;
   return () => {
     const table = random.pick(tableNames);
@@ -143,7 +166,7 @@ export function createStatementGenerator(seed: number): () => string {
     const other = drawSource([target], 1);
     const where = () => drawCondition([target], 2);
     const drawRow = () => `(${columns.map((_, i) => drawValue(i))})`;
-    const returning = `RETURNING ROW(${listColumns(target)})`;
+    const returning = "RETURNING ROW(x.a, x.b, x.s, x.t)";
     const insert = () =>
       `INSERT INTO ${target.sql} VALUES ${drawRow()}, ${drawRow()} ON CONFLICT DO NOTHING ${returning}`;
     // The first statements fill the tables.
@@ -160,8 +183,10 @@ export function createStatementGenerator(seed: number): () => string {
         `WITH removed AS (DELETE FROM ${target.sql} USING ${other.sql}
         WHERE x.a = ${getColumn(other, random.int(2))} AND ${drawCondition([other], 1)} ${returning}) TABLE removed`,
       () =>
-        `MERGE INTO ${target.sql} USING (SELECT DISTINCT ${getColumn(other, 0)} AS a FROM ${other.sql} WHERE ${drawCondition([other], 1)}) AS z
-        ON x.a = z.a AND ${drawCondition([target], 0)} WHEN ${random.pick(["MATCHED", "NOT MATCHED BY SOURCE"])} THEN UPDATE SET t = ${drawValue(3)}`,
+        `MERGE INTO ${target.sql} USING (SELECT DISTINCT ${getColumn(other, 0)} AS a
+        FROM ${other.sql} WHERE ${drawCondition([other], 1)}) AS z
+        ON x.a = z.a AND ${drawCondition([target], 0)}
+        WHEN ${random.pick(["MATCHED", "NOT MATCHED BY SOURCE"])} THEN UPDATE SET t = ${drawValue(3)}`,
     );
   };
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { compileFiles } from "./compile-files.ts";
+import { compileFiles } from "../compile-files.ts";
 
 function isPlain(text: string): boolean {
   const files = [{ file: "main.ts", path: "main.ts", text }];

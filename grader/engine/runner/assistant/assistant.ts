@@ -1,9 +1,9 @@
 import { mkdirSync } from "node:fs";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
-import { getDefaultLimits } from "./limits.ts";
-import type { WorkerRequest } from "./worker/main.ts";
-import { WorkerProcess } from "./worker-process.ts";
+import { getDefaultLimits } from "../limits.ts";
+import type { WorkerRequest } from "../worker/main.ts";
+import { WorkerProcess } from "../worker-process.ts";
 
 /** A suite that ends before this has no use for another process. It is also how often the assistant is checked on. */
 const intervalMs = 150;
@@ -11,7 +11,7 @@ const intervalMs = 150;
 /** The time that an assistant gets to end its test once the worker has finished. Killing it wastes its optimized code. */
 const graceMs = 3000;
 
-/** A second process for one suite; see worker/run-ahead.ts. No result depends on it, so it has no watchdog. */
+/** A second process for one suite; see run-ahead.ts. No result depends on it, so it has no watchdog. */
 export class Assistant {
   readonly #program: readonly string[];
   #process: WorkerProcess | undefined;

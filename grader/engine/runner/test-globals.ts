@@ -5,7 +5,7 @@ import { readOutputSync } from "#support/subprocess.ts";
 export function listNodeGlobals(): string[] {
   // A script that is given on the command line also gets Node's modules as globals.
   const list = "console.log(Object.getOwnPropertyNames(globalThis).join())";
-  return readOutputSync(process.execPath, ["-e", list])
+  return readOutputSync(process.execPath, ["--input-type=module", "-e", list])
     .trim()
     .split(",")
     .filter((name) => !isBuiltin(name) || ["console", "process", "crypto"].includes(name));

@@ -5,10 +5,10 @@
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { SuiteTest } from "./chapter-modules.ts";
-import type { TestOutcome } from "./journal.ts";
-import { isStateless, runWithSharing } from "./sharing.ts";
-import { runTest } from "./test-outcome.ts";
+import type { SuiteTest } from "../worker/chapter-modules.ts";
+import type { TestOutcome } from "../worker/journal.ts";
+import { isStateless, runWithSharing } from "../worker/sharing.ts";
+import { runTest } from "../worker/test-outcome.ts";
 
 /** What the assistant leaves in the file of a test. The worker leaves it empty. */
 interface AssistedPass {

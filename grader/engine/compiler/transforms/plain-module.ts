@@ -16,9 +16,9 @@ import {
   type OptionalNode,
   unwrapExport,
   walk,
-} from "./ast.ts";
-import type { ModuleImport } from "./transforms/rewrite-modules.ts";
-import { isAssigned } from "./transforms/unbound-names.ts";
+} from "../ast.ts";
+import type { ModuleImport } from "./rewrite-modules.ts";
+import { isAssigned } from "./unbound-names.ts";
 
 /** With these, code could behave differently once it is frozen, without any error. */
 const reflectiveNames = /^(Reflect|isFrozen|isSealed|isExtensible|getOwnPropertyDescriptors?)$/;

@@ -2,9 +2,9 @@
 
 import { PGlite } from "@electric-sql/pglite";
 import { afterAll, beforeEach, expect, inject, test } from "vitest";
-import { connect, memory, resetDatabase } from "./test-sessions.ts";
+import { connect, memory, resetDatabase } from "../test-sessions.ts";
+import { decodeRows, encodeMessage, encodeString, getType, SqlError, splitMessages } from "../wire.ts";
 import { createStatementGenerator, schemaSql, tableNames } from "./test-statements.ts";
-import { decodeRows, encodeMessage, encodeString, getType, SqlError, splitMessages } from "./wire.ts";
 
 const plain = await PGlite.create();
 afterAll(() => plain.close());
