@@ -7,6 +7,7 @@ import { measureSlowdown } from "#engine/runner/machine-speed.ts";
 import { removeFolder, removeStaleRunFolders } from "#engine/runner/pool.ts";
 import { checkSandbox } from "#engine/runner/sandbox/doctor.ts";
 import { checkSandboxSupport, createSandboxCommand } from "#engine/runner/sandbox/launch.ts";
+import { maxCrossingStretch } from "#engine/runner/worker/liveness/heartbeat-file.ts";
 import type { SandboxCommand } from "#engine/runner/worker/sandbox-client/sandbox-pool.ts";
 import { createFullDiskError } from "#support/full-disk.mjs";
 import { Subprocess } from "#support/subprocess.ts";
@@ -44,7 +45,10 @@ export async function runJob(
   job: GradingJob,
   sandbox: SandboxCommand | undefined,
   // The watchdog stops a part before this, even on a machine so busy that it charges only a third of the time.
-  { program, silenceMs = 4 * getDefaultLimits(job.runs, true).partMs }: JobProcessOptions = {},
+  {
+    program,
+    silenceMs = 4 * maxCrossingStretch * getDefaultLimits(job.runs, true).partMs,
+  }: JobProcessOptions = {},
 ): Promise<JobOutcome> {
   const args = [`--max-old-space-size=${heapLimitMb}`, program ?? (await bundleProgram("class-job"))];
   const parent = statePath(root, "class");
