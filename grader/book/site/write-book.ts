@@ -28,6 +28,9 @@ export interface WriteBookOptions {
 /** Writes the static book to .workbook/book, and returns its files. Throws a `UsageError` if a part fails to build. */
 export async function writeBook(root: string, options: WriteBookOptions): Promise<BookFiles> {
   const site = new BookSite(root, { cacheRoot: options.cacheRoot });
+  // A handout's copy of the course is deleted on exit, and no builder may still be using it.
+  const stop = () => void site.close();
+  process.prependListener("exit", stop);
   let files: BookFiles;
   try {
     // Start over after an edit, since old pages may not match new scripts.
@@ -38,6 +41,7 @@ export async function writeBook(root: string, options: WriteBookOptions): Promis
       if (version === previous) break;
     }
   } finally {
+    process.off("exit", stop);
     await site.close();
   }
   const folder = statePath(root, "book");
