@@ -1,5 +1,6 @@
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { statePath } from "#engine/course/paths.ts";
 import { removeFolder, removeStaleRunFolders } from "#engine/runner/pool.ts";
 import { onTerminationSignal } from "#support/on-signal.ts";
@@ -16,6 +17,10 @@ export async function withScratchFolder<T>(root: string, use: (folder: string) =
   process.on("exit", remove);
   try {
     return await use(folder);
+  } catch (error) {
+    // Ctrl+C also ends the child processes, whose failure can arrive before the signal does. That isn't worth reporting.
+    await sleep(50);
+    throw error;
   } finally {
     release();
     process.off("exit", remove);
