@@ -6,7 +6,7 @@ import { buildOrReuseHandout } from "./cached-build.ts";
 test("a handout is built again only if its options or the published stubs have changed", async () => {
   const buildBook = vi.fn(async () => undefined);
   // The cache outlives this test.
-  const stubs = [randomUUID()];
+  const stubs: string[] = [randomUUID()];
   const build = (assignedParts: string[], published = stubs) => {
     const options = { chapters: ["08-clocks"], assignedParts: new Map([["08-clocks", assignedParts]]) };
     return buildOrReuseHandout(projectRoot, { ...options, suites: "none" }, published, buildBook);
