@@ -6,15 +6,5 @@ import { legacyHookDecode } from "@exodus/bytes/encoding-lite.js";
  */
 export function decodeText(bytes: Uint8Array): string {
   // A byte order mark overrides the encoding. Statistical detectors are no use here, since they misread short lists of names.
-  return legacyHookDecode(bytes, isUtf8(bytes) ? "utf-8" : "windows-1252").replaceAll("\r\n", "\n");
-}
-
-/** This stands in for the function of that name in `node:buffer`, which browsers lack. */
-function isUtf8(bytes: Uint8Array): boolean {
-  try {
-    new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-    return true;
-  } catch {
-    return false;
-  }
+  return legacyHookDecode(bytes, "utf-8").replaceAll("\r\n", "\n");
 }
