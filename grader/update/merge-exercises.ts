@@ -77,7 +77,7 @@ export function mergeExercises(files: FileTree, oldStubs: TextTree, release: Fil
     const text = texts.get(path);
     const [oldPath = path] = [...renamed].find(([, newPath]) => newPath === path) ?? [];
     if (text !== own.get(path))
-      changes.set(path, text === undefined ? undefined : encodeLike(text, files.get(oldPath), true));
+      changes.set(path, text === undefined ? undefined : encodeLike(text, files.get(oldPath)));
   }
   return {
     changes,
