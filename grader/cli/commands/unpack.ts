@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join, posix, resolve } from "node:path";
 import { findTarget } from "#engine/compiler/targets.ts";
+import { readBytes } from "#engine/course/backups/backup-store.ts";
 import { replaceFiles } from "#engine/course/backups/learner-files.ts";
 import { changeWorkbook } from "#engine/course/backups/workbook-lock.ts";
 import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
@@ -21,7 +22,7 @@ import {
   passingCodeAssurance,
 } from "#engine/progress/passing-code.ts";
 import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
-import { planProgressImport } from "#engine/progress/transfer.ts";
+import { noProgressNote, planProgressImport } from "#engine/progress/transfer.ts";
 import { joinWords, pluralize } from "#lib/text";
 import { displayPath, isFolder } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
@@ -56,8 +57,9 @@ export async function unpackArchive(root: string, location: string, ask?: AskLea
   const read = (path: string) => (existsSync(join(root, path)) ? readTextFile(join(root, path)) : undefined);
   const changes = new Map(
     [...files]
+      .filter(([path, bytes]) => !readBytes(join(root, path))?.equals(bytes))
       .map(([path, bytes]) => [path, decodeWorkFile(bytes) as string] as const)
-      .filter(([path, text]) => text !== read(path) && !isUntouchedStub(root, path, text)),
+      .filter(([path, text]) => !isUntouchedStub(root, path, text)),
   );
   const kept = await findCodeToKeep(root, changes, progress, ask);
   for (const path of kept.paths) changes.delete(path);
@@ -90,7 +92,7 @@ export async function unpackArchive(root: string, location: string, ask?: AskLea
       : []),
     ...keptLines,
     ...skipped,
-    ...notes,
+    ...(progress === undefined ? [noProgressNote] : notes),
     ...(changes.size > 0
       ? ["The terminal runs this code with your privileges, so if it isn't yours, read it first."]
       : []),

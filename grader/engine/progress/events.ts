@@ -111,7 +111,9 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
         draft.repairs[event.id] = keepBackups(event.repair, draft.repairs[event.id]);
       break;
     case "repair-checked":
-      patch(draft.puzzles, event.id, { isRepaired: event.isRepaired });
+      patch(draft.puzzles, event.id, {
+        isRepaired: event.isRepaired || draft.puzzles[event.id]?.isRepaired === true,
+      });
       if (event.attack) patch(draft.puzzles, event.id, { attack: event.attack });
       break;
     case "imported":

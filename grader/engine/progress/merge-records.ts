@@ -60,9 +60,10 @@ export function mergeRecords(draft: ProgressRecord, other: ProgressRecord): void
   for (const [id, keys] of Object.entries(other.hints))
     hints[id] = [...new Set([...(hints[id] ?? []), ...keys])];
   for (const [id, { fewestMoves, ...check }] of Object.entries(other.puzzles)) {
-    // A check belongs to the repair that it was made on.
+    // An attack belongs to the repair that it was made on.
     const isSameRepair = [undefined, other.repairs[id]?.text].includes(repairs[id]?.text);
     puzzles[id] = { ...puzzles[id], ...(isSameRepair && !puzzles[id]?.isRepaired && check) };
+    if (check.isRepaired) puzzles[id] = { ...puzzles[id], isRepaired: true };
     if (fewestMoves !== undefined && fewestMoves < (puzzles[id].fewestMoves ?? Infinity))
       puzzles[id] = { ...puzzles[id], fewestMoves };
   }

@@ -172,13 +172,18 @@ describe("the rules", () => {
     expect(selectScores(scores, ["08-clocks"])).toEqual({ results: {} });
   });
 
-  test("an import keeps the better win, and doesn't credit the learner's repair with another's check", () => {
+  test("an import keeps the better win, and a repair that held, but no attack on other code", () => {
     const { puzzles } = play(
       { type: "puzzle-won", id: "01/seat", moves: 5 },
       { type: "repair-edited", id: "01/seat", repair: { text: "// mine" } },
       { type: "imported", progress: play(...history) },
     );
-    expect(puzzles).toEqual({ "01/seat": { fewestMoves: 3 } });
+    expect(puzzles).toEqual({ "01/seat": { fewestMoves: 3, isRepaired: true } });
+  });
+
+  test("a repair stays recorded when other code is checked and beaten", () => {
+    const { puzzles } = play(...history, { type: "repair-checked", id: "01/seat", isRepaired: false });
+    expect(puzzles["01/seat"]?.isRepaired).toBe(true);
   });
 });
 

@@ -82,7 +82,7 @@ const place = v.object({
 const puzzle = v.object({
   /** It is absent until the first win. */
   fewestMoves: count.optional(),
-  /** Whether the repair that was checked last holds. */
+  /** Whether a repair has ever held. Like a win, it stays, whatever code is checked later. */
   isRepaired: v.boolean().optional(),
   /** The moves with which the learner has beaten their own repair. */
   attack: dispensable(v.string()),
