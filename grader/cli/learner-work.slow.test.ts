@@ -247,8 +247,10 @@ const actions: { [name: string]: (learner: Learner, choice: number) => unknown }
   },
   "save a stale buffer": (learner) => learner.writeElsewhere(setNumber(learner.staleBuffer, ++learner.count)),
   async "type, and overwrite that while the book is closed"(learner) {
+    await learner.sync();
+    const buffer = learner.place.read();
     await actions.type?.(learner, 0);
-    await learner.writeElsewhere(setNumber(learner.staleBuffer, ++learner.count));
+    await learner.writeElsewhere(`${buffer}// Line ${++learner.count}.\n`);
     await learner.openPage();
     // Another tab always builds on the saved text.
     if (learner.place.createStorage().saveDelayMs > 0)
@@ -281,7 +283,8 @@ const actions: { [name: string]: (learner: Learner, choice: number) => unknown }
     await learner.openPage();
     await learner.sync();
     if (typed) expect((await learner.listVersions()).map(getNumber)).toContain(getNumber(typed));
-    if (conflict && conflict !== learner.shown) expect(learner.saver.conflicts.has(file)).toBe(true);
+    if (conflict && getNumber(conflict) !== getNumber(learner.shown))
+      expect(learner.saver.conflicts.has(file)).toBe(true);
   },
   "stop the server": (learner) => Object.assign(learner.place.server, { isRunning: false }),
   async grade(learner) {
