@@ -87,7 +87,7 @@ function ConsoleView() {
   return (
     <Card
       title="Can a crash lose your money?"
-      class={isWide ? "sql-console is-wide" : "sql-console"}
+      class={`sql-console${isWide ? " is-wide" : ""}${state.hasUnsavedWork ? " has-unsaved-work" : ""}`}
       cardRef={ref}
       header={header}
     >

@@ -1,6 +1,13 @@
 import { sqlFormatVersion } from "#cluster/sql/format-version.ts";
 import { ConsoleClient } from "./client.ts";
-import type { ConsoleEntry, ConsoleInput, ConsoleOpening, ConsoleUser, SavedDatabase } from "./data.ts";
+import {
+  type ConsoleEntry,
+  type ConsoleInput,
+  type ConsoleOpening,
+  type ConsoleUser,
+  type SavedDatabase,
+  users,
+} from "./data.ts";
 import { experiments, openingExperiment } from "./experiments.ts";
 import recordedJson from "./recordings.json" with { type: "json" };
 import { ConsoleStorage } from "./storage.ts";
@@ -62,6 +69,15 @@ export class ConsoleState {
     this.#onChange = onChange;
   }
 
+  /** Whether a reload would lose something: a statement, an open transaction, or commits that aren't saved. */
+  get hasUnsavedWork(): boolean {
+    const isInTransaction = users.some(
+      (user) => (this.entries.findLast((entry) => entry.user === user)?.status ?? "I") !== "I",
+    );
+    const isUnsaved = this.#disks !== undefined && (!this.hasOwnData || this.storage.problem !== "");
+    return this.source !== "recording" && (this.queue.length > 0 || isInTransaction || isUnsaved);
+  }
+
   update(changes: Partial<ConsoleState>): void {
     Object.assign(this, changes);
     this.#onChange();
@@ -95,7 +111,9 @@ export class ConsoleState {
       if (saved && !entry) {
         this.source = source;
         const advice =
-          "If you have changed your code, undo that and press Restart. Start over erases the data.";
+          source === "yours"
+            ? "If you have changed your code, undo that and press Restart. Start over erases the data."
+            : "Our solution wrote it, so your code isn’t the cause. Reload the page to try again.";
         return this.#fail(`The saved database can’t be read, and is unchanged. ${advice}\n${problem}`);
       }
       const fallback = source === "solution" ? "runs our solution" : "plays recordings";

@@ -1,9 +1,12 @@
+import { hasOurCode } from "#book/client/local-api.ts";
 import { bookPrefix } from "#book/client/storage.ts";
 import type { SavedDatabase } from "./data.ts";
 
 const name = "sql-console";
 /** Each book on a host has its own database. Releases up to 2.2.1 shared one, under `name`. */
 const key = bookPrefix + name;
+/** Only our solution can read its own disks. While a book lacks it, they stay under `key`, and a new database goes here. */
+const spareKey = `${key}-without-solution`;
 /** A page that is being reloaded may hold the lock for a moment longer. */
 const lockTimeoutMs = 1_500;
 
@@ -40,6 +43,9 @@ async function acquireLock(): Promise<boolean> {
 export class ConsoleStorage {
   /** The reason why changes aren't being saved, or "". */
   problem = "";
+  /** Whether there is also a database of our solution's, which this page leaves alone. */
+  hasOtherDatabase = false;
+  #key = key;
   #saved: SavedDatabase | undefined;
   #database: IDBDatabase | undefined;
   #opening: Promise<void> | undefined;
@@ -57,7 +63,7 @@ export class ConsoleStorage {
     if (!this.#database) return;
     try {
       const transaction = this.#database.transaction(name, "readwrite", { durability: "strict" });
-      transaction.objectStore(name).put(saved, key);
+      transaction.objectStore(name).put(saved, this.#key);
       await new Promise((resolve, reject) => {
         transaction.oncomplete = resolve;
         transaction.onabort = () => reject(transaction.error);
@@ -84,6 +90,9 @@ export class ConsoleStorage {
       this.#saved = await settle(openStore().get(hasOwn ? key : name));
       this.#database = database;
       if (!hasOwn) await this.save(this.#saved);
+      const spare = await settle(openStore().get(spareKey));
+      this.hasOtherDatabase = this.#saved?.source === "solution" && (!hasOurCode || spare !== undefined);
+      if (this.hasOtherDatabase || (spare && !this.#saved)) [this.#key, this.#saved] = [spareKey, spare];
     } catch {
       this.problem = "The browser’s storage is unavailable, so a reload will lose your tables.";
     }

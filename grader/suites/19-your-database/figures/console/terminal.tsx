@@ -14,6 +14,12 @@ const placeholders = {
   E: "The transaction has failed. Type ROLLBACK",
 };
 
+const otherDatabaseNotice = `Your earlier database ran on our solution, and is kept unchanged in this browser. ${
+  hasOurCode
+    ? "To go back to it, press Start over, which erases this one, and reload."
+    : "This edition of the book lacks that solution, so it opens again once the site is built with --with-solution."
+}`;
+
 function InputLine({ user, text }: ConsoleInput) {
   return (
     <p class="input">
@@ -46,6 +52,7 @@ function Transcript({
       ))}
       {error && <p role="alert">{error}</p>}
       {storage.problem && source !== "recording" && <p role="alert">{storage.problem}</p>}
+      {storage.hasOtherDatabase && <p role="status">{otherDatabaseNotice}</p>}
     </div>
   );
 }
@@ -57,7 +64,11 @@ function Guide({ state }: Props) {
   const isRecorded = source === "recording" && !isPreview && !isStarting && !hasOurCode;
   const owner = source === "solution" ? " It stays on our solution until you start over." : "";
   const savedNotice = hasOwnData && !storage.problem ? `This database is saved in your browser.${owner}` : "";
-  const text = guide ? `{ink:${position + 1} of ${inputs.length}.} ${guide}` : conclusion;
+  const ending =
+    conclusion && !hasOwnData && source !== "recording"
+      ? `${conclusion} A reload discards an experiment’s commits.`
+      : conclusion;
+  const text = guide ? `{ink:${position + 1} of ${inputs.length}.} ${guide}` : ending;
   return (
     <p class="guide" aria-live="polite">
       <Prose
