@@ -1,5 +1,5 @@
 import { acceptCompletion, closeBrackets } from "@codemirror/autocomplete";
-import { defaultKeymap, history, historyKeymap, isolateHistory } from "@codemirror/commands";
+import { defaultKeymap, historyKeymap } from "@codemirror/commands";
 import { javascript } from "@codemirror/lang-javascript";
 import { bracketMatching, indentOnInput, indentUnit, syntaxHighlighting } from "@codemirror/language";
 import {
@@ -10,7 +10,7 @@ import {
   setDiagnostics,
 } from "@codemirror/lint";
 import { highlightSelectionMatches, openSearchPanel, search, searchKeymap } from "@codemirror/search";
-import { EditorState, type Extension, Prec } from "@codemirror/state";
+import { EditorState, type Extension, Prec, Transaction } from "@codemirror/state";
 import { drawSelection, EditorView, highlightActiveLine, keymap, lineNumbers } from "@codemirror/view";
 import { isApple } from "../client/shortcut-key.ts";
 import { syntaxHighlighter } from "../syntax-highlighter.ts";
@@ -20,7 +20,10 @@ import type { LanguageClient } from "./language/client.ts";
 import { createLanguageExtensions, type LanguageContext } from "./language/extensions.ts";
 import type { EditorTypeError } from "./language/service.ts";
 import { lineMarks, setLineMarks } from "./line-marks.ts";
+import type { StepRule } from "./steps/step-rules.ts";
+import { foldRules, ruleFolding, showStepStart } from "./steps/step-view.ts";
 import { tabKey } from "./tab-key.ts";
+import { applyOutsideText, undoHistory } from "./undo-history.ts";
 
 /** The label of the keyboard shortcut for grading on this platform. */
 export const gradeShortcut = `${isApple ? "⌘" : "Ctrl+"}Enter`;
@@ -52,7 +55,7 @@ const checkDelayMs = 300;
 /** The extensions that need no language service. A puzzle's editor has only these. */
 export const sharedExtensions: Extension = [
   lineNumbers(),
-  history(),
+  undoHistory,
   drawSelection(),
   indentOnInput(),
   indentUnit.of("  "),
@@ -72,12 +75,6 @@ export const sharedExtensions: Extension = [
   tabKey,
   keymap.of([...searchKeymap, ...defaultKeymap, ...historyKeymap, { key: "F8", run: nextDiagnostic }]),
 ];
-
-function findFirstDifference(a: string, b: string): number {
-  let offset = 0;
-  while (offset < a.length && a[offset] === b[offset]) offset++;
-  return offset;
-}
 
 /** A CodeMirror editor that shows one file at a time and keeps a separate undo history for each. */
 export class CodeEditor {
@@ -103,27 +100,22 @@ export class CodeEditor {
     return getComputedStyle(this.#view.dom).visibility === "visible";
   }
 
-  /**
-   * Switches to a file. If its text has been replaced since it was last shown, the cursor goes to the first difference,
-   * and Undo brings the old text back.
-   */
+  /** Switches to a file, and takes over any changes that its text has had elsewhere. */
   show(file: string, text: string, isReadOnly: boolean): void {
     if (this.#file !== "") this.#states.set(this.#file, this.#view.state);
     this.#file = file;
     let state = this.#states.get(file) ?? this.#createState(file, text, isReadOnly);
     if (state.readOnly !== isReadOnly) state = this.#createState(file, text, isReadOnly);
-    if (!state.doc.eq(state.toText(text))) {
-      const changes = { from: 0, to: state.doc.length, insert: text };
-      state = state.update({
-        changes,
-        selection: { anchor: findFirstDifference(state.doc.toString(), state.toText(text).toString()) },
-        annotations: isolateHistory.of("full"),
-      }).state;
-      state = state.update(setDiagnostics(state, []), { effects: setLineMarks.of([]) }).state;
+    const view = this.#view;
+    const isChanged = !state.doc.eq(state.toText(text));
+    if (state !== view.state) {
+      view.setState(state);
+      view.dispatch({ effects: EditorView.scrollIntoView(state.selection.main.head, { y: "center" }) });
+    } else if (!isChanged) return;
+    if (isChanged) {
+      applyOutsideText(view, text);
+      view.dispatch(setDiagnostics(view.state, []), { effects: setLineMarks.of([]) });
     }
-    if (state === this.#view.state) return;
-    this.#view.setState(state);
-    this.#view.dispatch({ effects: EditorView.scrollIntoView(state.selection.main.head, { y: "center" }) });
     this.#options.onTypeErrors(undefined);
     this.checkTypes();
   }
@@ -196,6 +188,20 @@ export class CodeEditor {
     });
   }
 
+  /** Folds the rules of later steps in the open file, and unfolds any others. */
+  foldRules(later: readonly StepRule[]): void {
+    foldRules(this.#view, later);
+  }
+
+  unfoldRules(): void {
+    foldRules(this.#view, []);
+  }
+
+  /** Scrolls so that the cursor and the rules of its step are in sight together. */
+  showStepStart(rules: readonly StepRule[]): void {
+    showStepStart(this.#view, rules);
+  }
+
   /** The position of the cursor in the open file. */
   get offset(): number {
     return this.#view.state.selection.main.head;
@@ -222,7 +228,9 @@ export class CodeEditor {
       const y = this.#view.lineBlockAt(state.selection.main.head).bottom - scrollDOM.scrollTop;
       const height = parent.clientHeight;
       if (height < oldHeight && y > height / 2 && y <= oldHeight)
-        scrollDOM.scrollTop += Math.min(oldHeight - height, y - height / 2);
+        scrollDOM.scrollTop = this.#view.lineBlockAtHeight(
+          scrollDOM.scrollTop + Math.min(oldHeight - height, y - height / 2),
+        ).top;
       oldHeight = height;
     }).observe(parent);
   }
@@ -250,6 +258,7 @@ export class CodeEditor {
       extensions: [
         Prec.highest(keymap.of([{ key: "Alt-ArrowLeft", mac: "Ctrl--", run: goBack }])),
         sharedExtensions,
+        ruleFolding,
         lintGutter(),
         createLanguageExtensions({ client: language, file, onDefinition }),
         EditorState.readOnly.of(isReadOnly),
@@ -257,7 +266,8 @@ export class CodeEditor {
         // This listener runs first, so that the language extensions' listeners send the new text to their worker.
         Prec.highest(
           EditorView.updateListener.of((update) => {
-            if (!update.docChanged) return;
+            if (!update.transactions.some((each) => each.docChanged && !each.annotation(Transaction.remote)))
+              return;
             const isUndo = update.transactions.some(
               (each) => each.isUserEvent("undo") || each.isUserEvent("redo"),
             );

@@ -56,7 +56,7 @@ export function saveCursor(lesson: ShownLesson, { file, offset }: FileOffset): v
 export function findSavedCursor(workspace: WorkspaceFiles, shown: ShownLesson): EditorPlace | undefined {
   const { lesson, file = "", offset = 0 } = readStoredJson<SavedCursor>("cursor") ?? {};
   return lesson === nameLesson(shown) && workspace.files.includes(file)
-    ? { file, cursor: { offset } }
+    ? { file, cursor: { offset }, isStepStart: true }
     : undefined;
 }
 
@@ -106,5 +106,5 @@ export function findLessonPlace(workspace: WorkspaceFiles, { part, step }: Shown
   } = findStepPlace(part.part, mentions, texts, order) ??
   findStepPlace(part.part, { ...mentions, instructions: order }, texts, order) ??
   {};
-  return { file, cursor: line === undefined ? undefined : { line, selects } };
+  return { file, cursor: line === undefined ? undefined : { line, selects }, isStepStart: true };
 }

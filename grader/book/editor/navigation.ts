@@ -11,6 +11,8 @@ export interface EditorPlace {
   /** Set if a step of a failing run led here. The line is scrolled into view, but the cursor and the focus stay. */
   readonly followedLine?: number;
   readonly isFunctionStart?: boolean;
+  /** Set if a step opens here, so that its rules must be in sight too. */
+  readonly isStepStart?: boolean;
   /** Set if the reader is busy with the text, which then keeps the focus. */
   readonly isBackground?: boolean;
 }

@@ -7,6 +7,7 @@ import { Comparison } from "./results/comparison.tsx";
 import { CostRunView } from "./results/costs.tsx";
 import { ResultsPane } from "./results/results-pane.tsx";
 import { SkipChanges, SkipNotice } from "./results/skip.tsx";
+import { FileHistory } from "./storage/history.tsx";
 import { useTakeoverSlot } from "./takeover/use-takeover-slot.tsx";
 import type { PanelName, WorkbenchModel } from "./use-workbench.ts";
 
@@ -16,6 +17,7 @@ const titles: { readonly [name in PanelName]: string } = {
   tests: "All tests",
   comparison: "Your code and ours",
   skip: "What changed",
+  history: "History",
   costs: "The run behind the figure",
 };
 
@@ -90,6 +92,14 @@ export function Panel(model: WorkbenchModel) {
           <SkipNotice workspace={workspace} part={part} onReplaced={onUndone} />
         )}
         {panel === "skip" && <SkipChanges workspace={workspace} part={part} />}
+        {panel === "history" && (
+          <FileHistory
+            key={model.file}
+            workspace={workspace}
+            file={model.file}
+            onRestored={() => showPanel(undefined)}
+          />
+        )}
         {panel === "comparison" && <Comparison workspace={workspace} part={part.part} />}
       </section>
     </div>

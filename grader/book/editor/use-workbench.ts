@@ -26,12 +26,13 @@ import {
 import { useNavigation } from "./navigation.ts";
 import { listTestDiagnostics } from "./results/results-pane.tsx";
 import { useSelection, type VerdictSelection } from "./selection.ts";
+import { useStepRules } from "./steps/use-step-rules.ts";
 import type { WorkspaceFiles } from "./storage/workspace-files.ts";
 import { useTypeErrors } from "./type-errors.tsx";
 import { useKeyframeMarks } from "./use-keyframe-marks.ts";
 
 /** The panels that can take the lesson's place. */
-export type PanelName = "run" | "hints" | "tests" | "comparison" | "skip" | "costs";
+export type PanelName = "run" | "hints" | "tests" | "comparison" | "skip" | "costs" | "history";
 
 /** The chapter that the workbench is for. */
 export interface WorkbenchProps {
@@ -67,6 +68,7 @@ export function useWorkbench(props: WorkbenchProps) {
     graded.gradeParts(wholeChapter ? rubric.parts : [lesson.part], lesson.part);
   };
   const codeEditor = useCodeEditor(workspace, navigation, language, submit, () => recordEdit(lesson));
+  useStepRules(props, lesson, navigation.place, codeEditor.editor);
   useSavedCursor(lesson, file, codeEditor.editor);
   const explained = getExplained(grading);
   const failure =

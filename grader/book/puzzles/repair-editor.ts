@@ -1,25 +1,23 @@
 /* The workbench's editor without its language service. It is large, so repair-pane.tsx loads it on demand. */
 
-import { isolateHistory } from "@codemirror/commands";
 import { Prec, Transaction } from "@codemirror/state";
 import { EditorView, keymap } from "@codemirror/view";
 import { puzzleCodeFile, splitPuzzleCode } from "#puzzles/puzzle.ts";
 import { sharedExtensions } from "../editor/code-mirror.ts";
 import { setLineMarks } from "../editor/line-marks.ts";
+import { applyOutsideText } from "../editor/undo-history.ts";
 import "../editor/code-mirror.css";
 
 interface RepairEditorOptions {
   readonly text: string;
-  /** Called after the reader's own edits. `undone` is set if Undo or Redo has replaced text that wasn't typed here. */
-  onChange(text: string, undone: string | undefined): void;
+  /** Called after the reader's own edits. */
+  onChange(text: string): void;
   onCheck(): void;
 }
 
 /** Edits a puzzle's code.ts. */
 export class RepairEditor {
   readonly #view: EditorView;
-  /** The latest text that came from elsewhere, such as another tab or an import. */
-  #receivedText: string | undefined;
 
   /** Takes the focus, and starts below the imports and types. */
   constructor(parent: HTMLElement, { text, onChange, onCheck }: RepairEditorOptions) {
@@ -31,13 +29,9 @@ export class RepairEditor {
       Prec.highest(keymap.of(["Mod-Enter", "Mod-s"].map((key) => ({ key, run })))),
       sharedExtensions,
       EditorView.contentAttributes.of({ "aria-label": "Your repair", tabindex: "0" }),
-      EditorView.updateListener.of(({ transactions, state, startState }) => {
-        if (!transactions.some((each) => each.docChanged && !each.annotation(Transaction.remote))) return;
-        const isFromHistory = transactions.some(
-          (each) => each.isUserEvent("undo") || each.isUserEvent("redo"),
-        );
-        const wasReceived = isFromHistory && startState.doc.toString() === this.#receivedText;
-        onChange(state.doc.toString(), wasReceived ? this.#receivedText : undefined);
+      EditorView.updateListener.of(({ transactions, state }) => {
+        if (transactions.some((each) => each.docChanged && !each.annotation(Transaction.remote)))
+          onChange(state.doc.toString());
       }),
     ];
     this.#view = new EditorView({ parent, doc: text, extensions });
@@ -48,14 +42,9 @@ export class RepairEditor {
     this.#reveal(first, doc.lines);
   }
 
-  /** Replaces the text if it differs, in a way that the reader can undo, and marks the lines that have just run. */
+  /** Replaces the text if it differs, and marks the lines that have just run. */
   show(text: string, lines: readonly number[]): void {
-    const { doc } = this.#view.state;
-    if (text !== doc.toString()) {
-      this.#receivedText = text;
-      const annotations = [Transaction.remote.of(true), isolateHistory.of("full")];
-      this.#view.dispatch({ changes: { from: 0, to: doc.length, insert: text }, annotations });
-    }
+    applyOutsideText(this.#view, text);
     const marks = lines.map((line) => ({ file: puzzleCodeFile, line, kind: "current" as const, label: "" }));
     this.#view.dispatch({ effects: setLineMarks.of(marks) });
     if (lines.length > 0) this.#reveal(Math.min(...lines), Math.max(...lines));

@@ -29,8 +29,7 @@ export function RepairPane({ repair, playedText, lines }: RepairPaneProps) {
   useEffect(() => {
     import("./repair-editor.ts").then(
       ({ RepairEditor: Editor }) => {
-        const onChange = (next: string, undone: string | undefined) =>
-          latest.current.edit(next, latest.current.isEdited ? undone : undefined);
+        const onChange = (next: string) => latest.current.edit(next);
         const options = { text: latest.current.text, onChange, onCheck: () => latest.current.start() };
         if (container.current) setEditor(new Editor(container.current, options));
       },

@@ -4,10 +4,16 @@ import { text } from "node:stream/consumers";
 import type { Connect, Plugin, ViteDevServer } from "vite";
 import { compileWhole } from "#engine/compiler/compile-folder.ts";
 import type { Overlay } from "#engine/compiler/overlay.ts";
-import { readBackups, writeBackup, writePassedFile } from "#engine/course/backups/backup-store.ts";
+import {
+  findBackup,
+  readBackups,
+  writeBackup,
+  writePassedFile,
+} from "#engine/course/backups/backup-store.ts";
 import {
   readConflicts,
   readExercise,
+  replaceFiles,
   saveFromBook,
   writeConflict,
 } from "#engine/course/backups/learner-files.ts";
@@ -212,7 +218,8 @@ function serveConflicts(root: string): Connect.NextHandleFunction {
 
 /**
  * Creates the middleware for `GET /backups/SLUG/FILE.ts`, which lists each `FileBackup`, and `POST`, which adds
- * `{ text, reason }`. For code that passed, the reason is the result of `formatPassName`.
+ * `{ text, reason }`. For code that passed, the reason is the result of `formatPassName`. `PUT` restores the bytes that have
+ * the `checksum` in `{ checksum, reason }`.
  */
 function serveBackups(root: string): Connect.NextHandleFunction {
   return async (request, response, next) => {
@@ -229,6 +236,11 @@ function serveBackups(root: string): Connect.NextHandleFunction {
         const pass = parsePassName(backup.reason);
         if (pass) writePassedFile(root, path, backup.text, pass);
         else writeBackup(root, [[path, backup.text]], backup.reason);
+      } else if (request.method === "PUT") {
+        const { checksum, reason } = JSON.parse(await text(request));
+        const bytes = findBackup(root, path, (_, other) => other === checksum);
+        if (!bytes) throw new Error(`That version of ${path} is no longer in .workbook/backups.`);
+        replaceFiles(root, new Map([[path, bytes]]), String(reason));
       }
       response.setHeader("content-type", "application/json");
       response.end(JSON.stringify(readBackups(root, path)));

@@ -54,7 +54,7 @@ export function useScene(slug: string): { readonly scene: Scene | undefined } | 
 /** The event that each run opened on, and the one that is selected, for a reader who comes back from a hint or a takeover. */
 const places = new WeakMap<
   RunViewerData["recording"],
-  { readonly opening: number; readonly selected: number }
+  { readonly opening: number; readonly selected: number; readonly focus: CodeFocus | undefined }
 >();
 
 /** Steps through a failing run, and reports each event to the editor. */
@@ -69,8 +69,9 @@ export function RunView({ run, texts, link, cause, event, replacedLayers }: RunV
   }, [opening]);
   const [{ selected, focus }, setPlace] = useState<{ selected: number; focus?: CodeFocus | undefined }>({
     selected: start,
+    focus: places.get(recording)?.focus,
   });
-  places.set(recording, { opening, selected });
+  places.set(recording, { opening, selected, focus });
   const onSelect: SelectEvent = (number, target) =>
     setPlace((old) => (old.selected === number && !target ? old : { selected: number, focus: target }));
   const findEvent = (wanted: number) => events.find(({ number }) => number === wanted);
@@ -132,7 +133,7 @@ export function TakeoverButton({ recording, keyframe, instead, link, replacedLay
   if (replay === undefined) return null;
   const takeOver = () => {
     const point = instead ?? { replay, eventCount: countEventsThrough(recording, keyframe) };
-    link.takeOver({ played: { ...point, moves: [] }, replacedLayers });
+    link.takeOver({ played: { ...point, moves: [] }, replacedLayers, isSimilar: instead !== undefined });
   };
   return (
     <button type="button" class="take-over" onClick={takeOver}>

@@ -18,7 +18,7 @@ import {
 import { describeEdit, diffFile, type StepEdit } from "#engine/skip/step-edit.ts";
 import { hashString } from "#lib/random";
 import { joinWords } from "#lib/text";
-import type { WorkspaceFiles } from "../storage/workspace-files.ts";
+import { type FileVersion, getText, type WorkspaceFiles } from "../storage/workspace-files.ts";
 
 /** The part whose files a skip or an undo replaces. */
 export interface SkipProps {
@@ -57,7 +57,8 @@ function readTexts(workspace: SkipProps["workspace"]) {
   return Object.fromEntries([...workspace.files, "index.ts"].map((file) => [file, workspace.text(file)]));
 }
 
-function EditView({ note, excerpts }: StepEdit) {
+/** Renders the changed lines of some files. */
+export function EditView({ note, excerpts }: StepEdit) {
   return (
     <>
       {note && <p>{note}</p>}
@@ -109,13 +110,16 @@ function SkipOffer({
 }
 
 /** Returns the files that a skip replaced, as they were. Throws a message for the reader if a backup is missing. */
-async function readReplacedTexts(workspace: WorkspaceFiles, skip: SkippedStep): Promise<Map<string, string>> {
-  const texts = new Map<string, string>();
+async function readReplacedTexts(
+  workspace: WorkspaceFiles,
+  skip: SkippedStep,
+): Promise<Map<string, FileVersion>> {
+  const texts = new Map<string, FileVersion>();
   for (const [file, hash] of Object.entries(skip.replaced)) {
     const text =
       hash === null
         ? workspace.stub(file)
-        : await workspace.findBackup(file, (old) => hashString(old) === hash);
+        : (await workspace.listBackups(file)).find((old) => hashString(old.text) === hash);
     if (text === undefined) throw new Error(formatMissingBackup(skip, file));
     texts.set(file, text);
   }
@@ -132,7 +136,7 @@ export function SkipChanges({ workspace, part: { part } }: Omit<SkipProps, "onRe
       (texts) =>
         setChanges({
           note: "Lines with a minus were yours, and those with a plus are ours.",
-          excerpts: [...texts].flatMap(([file, text]) => diffFile(file, text, workspace.text(file))),
+          excerpts: [...texts].flatMap(([file, text]) => diffFile(file, getText(text), workspace.text(file))),
         }),
       () => setChanges({ note: "Your code has no backup to compare with.", excerpts: [] }),
     );
@@ -152,7 +156,7 @@ export function SkipNotice({ workspace, part: { part }, onReplaced }: SkipProps)
     if (later)
       throw new Error(`You have since skipped ${formatStep(later)}, in the same code. Undo that first.`);
     const texts = await readReplacedTexts(workspace, skip);
-    const question = `Go back to your ${joinWords([...texts.keys()])} from before the skip? The ⋯ menu will keep what you have now.`;
+    const question = `Go back to your ${joinWords([...texts.keys()])} from before the skip? The file's history will keep what you have now.`;
     if (!(await workspace.replaceAll(texts, "before the undo", question))) return;
     updateProgress({ type: "skip-undone", skip });
     onReplaced();

@@ -1,5 +1,7 @@
 import { diff3Merge } from "node-diff3";
 import { listStoredKeys, readStoredJson, removeStored, writeStored } from "#book/client/storage.ts";
+import type { FileBackup } from "#engine/course/backups/backup-store.ts";
+import { isOverwritten, parseConflict, type TypedEdit } from "#engine/course/backups/overwritten.ts";
 import { undoneTypingReason } from "./backups.ts";
 import type { FileContents, FileStorage } from "./file-storage.ts";
 
@@ -34,7 +36,7 @@ const editReason = "before you edited it in the book";
 export class FileSaver {
   /** The reason why saving currently fails, as a sentence for the reader. */
   failure: string | undefined;
-  /** The text that another version displaced, by file, until the reader has decided which to keep. */
+  /** The text that another version displaced, by file, until the file has it again or the reader has decided which to keep. */
   conflicts = new Map<string, string>();
   readonly #slug: string;
   readonly #storage: FileStorage;
@@ -98,6 +100,19 @@ export class FileSaver {
     const unsaved = this.#unsaved.get(file);
     if (unsaved !== undefined) this.#enqueue(() => this.#storage.addBackup(file, unsaved, reason));
     this.#change(file, text, reason);
+  }
+
+  /** Like `replace`, but a backup on disk comes back with its exact bytes. Rejects with a message for the reader. */
+  async restore(file: string, { text, checksum }: FileBackup, reason: string): Promise<void> {
+    await this.flush();
+    if (checksum === undefined || this.#unsaved.has(file)) {
+      this.replace(file, text, reason);
+      this.#listener.onExternalChange(file);
+    } else {
+      await this.#storage.restore?.(file, checksum, reason);
+      this.#enqueue(() => this.#refresh());
+    }
+    await this.flush();
   }
 
   /** Ends a file's conflict. Both versions remain, as the file or among its backups. */
@@ -171,9 +186,8 @@ export class FileSaver {
 
   /** Deals with an edit that was made to `base`, although the file has another text by now. */
   async #reconcile(file: string, text: string, base: string): Promise<void> {
-    const [ours = [], old = [], theirs = []] = [text, base, this.texts[file] ?? ""].map((each) =>
-      each.split("\n"),
-    );
+    const displacedBy = this.texts[file] ?? "";
+    const [ours = [], old = [], theirs = []] = [text, base, displacedBy].map((each) => each.split("\n"));
     const regions = diff3Merge(ours, old, theirs);
     const isClean = regions.every(({ ok }) => ok);
     if (isClean) this.replace(file, regions.flatMap(({ ok = [] }) => ok).join("\n"), editReason);
@@ -182,7 +196,7 @@ export class FileSaver {
     this.#listener.onExternalChange(file);
     if (isClean) return;
     await this.#storage.addBackup(file, text, "your edit that conflicted");
-    await this.#storage.writeConflict(file, text);
+    await this.#storage.writeConflict(file, JSON.stringify({ base, text, displacedBy } satisfies TypedEdit));
   }
 
   async #refresh(): Promise<void> {
@@ -204,12 +218,14 @@ export class FileSaver {
   async #refreshConflicts(): Promise<void> {
     const stored = await this.#storage.readConflicts().catch(() => undefined);
     if (!stored) return;
-    this.conflicts = new Map(Object.entries(stored));
-    // Bringing the edit back in any way, such as with Undo, is a choice too.
-    for (const [file] of Object.entries(stored).filter(([file, text]) => text === this.#saved.get(file))) {
-      this.conflicts.delete(file);
-      await this.#storage.writeConflict(file, undefined);
+    const conflicts = new Map<string, string>();
+    for (const [file, conflict] of Object.entries(stored)) {
+      const edit = parseConflict(conflict);
+      // The edit may have come back by any way, such as the other editor's Undo.
+      if (isOverwritten(edit, this.#saved.get(file) ?? "")) conflicts.set(file, edit.text);
+      else await this.#storage.writeConflict(file, undefined);
     }
+    this.conflicts = conflicts;
     this.#listener.onStatusChange();
   }
 

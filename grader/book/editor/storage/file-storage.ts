@@ -31,7 +31,7 @@ export interface FileStorage {
    * @param reason With one, the stored text first becomes a backup with this label, or else nothing is saved.
    */
   write(file: string, text: string, expected: string, reason?: string): Promise<string>;
-  /** Returns the edits that other versions have displaced, until the reader has chosen between them. */
+  /** Returns the edits that other versions have displaced, until they are settled. See `parseConflict`. */
   readConflicts(): Promise<FileContents>;
   /** Records a displaced edit or, without a text, settles the file's conflict. */
   writeConflict(file: string, text: string | undefined): Promise<unknown>;
@@ -41,6 +41,8 @@ export interface FileStorage {
   addPassedFile(file: string, text: string, pass: CodePass): Promise<boolean>;
   /** Returns a file's backups, in no particular order. */
   listBackups(file: string): Promise<FileBackup[]>;
+  /** Puts back the bytes of a backup that has a checksum. `reason` is as for `write`. */
+  restore?(file: string, checksum: number, reason: string): Promise<unknown>;
   /** Calls the listener when another tab or program may have changed a file. */
   onChange(listener: () => void): void;
   /** Returns the stub that the saved file started from, if the store knows it. */
@@ -135,7 +137,10 @@ const maxKeepaliveLength = 21_000;
 export function createFolderStorage(slug: string): FileStorage {
   const request = async <T>(path: string, options?: RequestInit): Promise<T> => {
     const response = await fetch(`./${path}`, options).catch((cause) => {
-      throw new Error("The book's server isn't responding. Run npm start again.", { cause });
+      throw new Error(
+        "The book's server isn't responding. Run npm start again, and if it prints another address, go on there.",
+        { cause },
+      );
     });
     if (response.ok) return (await response.json()) as T;
     if (response.status === 507) throw new Error("Your disk is full, so free some space.");
@@ -179,6 +184,8 @@ export function createFolderStorage(slug: string): FileStorage {
       ...(await request<FileBackup[]>(`backups/${slug}/${file}`).catch(() => [])),
       ...listBackups(slug, file),
     ],
+    restore: (file, checksum, reason) =>
+      request(`backups/${slug}/${file}`, { method: "PUT", body: JSON.stringify({ checksum, reason }) }),
     onChange: (listener) => void onFileSaved((file) => file.startsWith(`exercises/${slug}/`) && listener()),
   };
 }

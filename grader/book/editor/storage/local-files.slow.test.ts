@@ -9,7 +9,15 @@ import { chooseFromMenu, describeBook, getBuiltBookFolder } from "#book/test-ser
 import { readPristineStubs } from "#engine/course/chapters.ts";
 import { exercisePath, projectRoot } from "#engine/course/paths.ts";
 import { createTestFolder } from "#support/test-folder.ts";
-import { expectCode, openEditor, pollOptions, replaceCode, slug, useFreshProfile } from "./test-editor.ts";
+import {
+  expectCode,
+  openEditor,
+  pollOptions,
+  replaceCode,
+  restoreVersion,
+  slug,
+  useFreshProfile,
+} from "./test-editor.ts";
 
 const stub = readPristineStubs(projectRoot, slug)["server.ts"] as string;
 
@@ -44,28 +52,84 @@ describeBook("under npm start, the editor never loses work", () => {
     writeFileSync(getPath(), stub);
   });
 
-  test("Undo keeps a line that another editor saved", async () => {
+  const findWarning = (page: Page) => page.getByText("server.ts was changed elsewhere");
+
+  /** Saves the file as another editor would, and waits until the page has judged that. */
+  async function saveElsewhere(page: Page, text: string | Buffer): Promise<void> {
+    const judged = page.waitForResponse(/conflicts/);
+    writeFileSync(getPath(), text);
+    await (await judged).finished();
+    await page.evaluate("new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve, 100)))");
+  }
+
+  test("Undo takes the typing out of the file, and keeps the lines that another editor saved", async () => {
     const page = await openLocalEditor();
-    writeFileSync(getPath(), `// theirs\n${stub}`);
-    await expectCode(page, "// theirs");
-    await page.locator(".cm-content").press("ControlOrMeta+z");
-    await expectOnDisk(stub);
-    await page.reload();
-    await chooseFromMenu(page, /before an undo/);
-    await expectOnDisk(`// theirs\n${stub}`);
+    await appendCode(page, "log('mine')\n");
+    await expectOnDisk(`${stub}log('mine')\n`);
+    await saveElsewhere(page, `// one\n// two\n${stub}log("mine");\n// three\n`);
+    await page.keyboard.press("ControlOrMeta+z");
+    await expectOnDisk(`// one\n// two\n${stub}// three\n`);
+    await page.keyboard.press("ControlOrMeta+z");
+    await appendCode(page, "// more");
+    await expectOnDisk(`// one\n// two\n${stub}// three\n// more`);
   });
 
-  test("an edit elsewhere that overwrites nothing is no conflict", async () => {
+  test.each([
+    ["adds a line", "log('a', 10)\n// theirs\n"],
+    ["changes the typed line", "log('a', 20)\n"],
+    ["formats it", 'log(\n  "a",\n  10,\n);\n'],
+  ])("an editor that has the current file and %s raises no warning", async (_, text) => {
     const page = await openLocalEditor();
-    await replaceCode(page, "// ours\n");
-    await expectOnDisk("// ours\n");
-    writeFileSync(getPath(), "// ours\n// theirs\n");
-    await expectCode(page, "// theirs");
-    await appendCode(page, "// more");
-    await expectOnDisk("// ours\n// theirs\n// more");
-    await page.reload();
-    await expectCode(page, "// more");
-    await expect.poll(() => page.getByText("changed elsewhere").count()).toBe(0);
+    await appendCode(page, "log('a', 10)\n");
+    await expectOnDisk(`${stub}log('a', 10)\n`);
+    await saveElsewhere(page, stub + text);
+    await expectCode(page, text.trim());
+    expect(await findWarning(page).count()).toBe(0);
+  });
+
+  test("the warning goes once the other editor has put the typing back", async () => {
+    const page = await openLocalEditor();
+    await appendCode(page, "// mine\n");
+    await expectOnDisk(`${stub}// mine\n`);
+    await saveElsewhere(page, `// theirs\n${stub}`);
+    await findWarning(page).waitFor();
+    await saveElsewhere(page, `// theirs\n${stub}// mine\n`);
+    await findWarning(page).waitFor({ state: "detached" });
+  });
+
+  test("the history tells its versions apart, and shows one's difference before anything changes", async () => {
+    const page = await openLocalEditor();
+    await appendCode(page, "// first\n");
+    await expectOnDisk(`${stub}// first\n`);
+    await saveElsewhere(page, `${stub}// first\n// second\n`);
+    await chooseFromMenu(page, /^Reset server.ts/);
+    await expectOnDisk(stub);
+    await chooseFromMenu(page, /^History of server.ts/);
+    const versions = page.locator("#history li > button");
+    await expect
+      .poll(() => versions.allInnerTexts())
+      .toEqual([
+        expect.stringMatching(/^Before the reset\n.*\d:\d\d:\d\d.*no pass on record\n\/\/ second$/),
+        expect.stringMatching(/^What you typed here, before another editor saved the file\n.*\n\/\/ first$/),
+      ]);
+    await versions.last().click();
+    await expect.poll(() => page.locator("#history ins").allTextContents()).toEqual(["// first\n"]);
+    await expectOnDisk(stub);
+    await page.getByRole("button", { name: "Restore this version" }).click();
+    await expectOnDisk(`${stub}// first\n`);
+  });
+
+  test.each([
+    ["Windows-1252", Buffer.from(`// déjà vu\r\n${stub.replaceAll("\n", "\r\n")}`, "latin1")],
+    ["mixed line endings", Buffer.from(`// one\r\n// two\n// three\r\n${stub}`)],
+    ["UTF-16", Buffer.from(`\ufeff// déjà vu\n${stub}`, "utf16le")],
+  ])("a file in %s has the same bytes after a reset and a restore", async (_, bytes) => {
+    const page = await openLocalEditor();
+    await saveElsewhere(page, bytes);
+    await chooseFromMenu(page, /^Reset server.ts/);
+    await expect.poll(() => readFileSync(getPath()).length).toBeLessThan(bytes.length);
+    await restoreVersion(page, /Before the reset/);
+    expect(readFileSync(getPath())).toEqual(bytes);
   });
 
   test("overwritten work is announced on every visit, until the reader chooses", async () => {
@@ -88,7 +152,7 @@ describeBook("under npm start, the editor never loses work", () => {
     await page.reload();
     await expectCode(page, "// stale");
     await expect.poll(() => notice.count()).toBe(0);
-    await chooseFromMenu(page, /before another program changed it/);
+    await restoreVersion(page, /before another editor saved/);
     await expectOnDisk("// ours");
   });
 
@@ -116,7 +180,7 @@ describeBook("under npm start, the editor never loses work", () => {
     await expectOnDisk("// typed first");
     writeFileSync(getPath(), "// stale");
     await page.getByText("server.ts was changed elsewhere").waitFor();
-    await page.keyboard.press("ControlOrMeta+z");
+    await page.getByRole("button", { name: "Restore my edit" }).click();
     await expectOnDisk("// typed first");
     await replaceCode(page, "// typed last");
     await expectOnDisk("// typed last");
@@ -125,11 +189,7 @@ describeBook("under npm start, the editor never loses work", () => {
     await page.evaluate("localStorage.clear()");
     writeFileSync(getPath(), "// stale");
     const later = await openLocalEditor();
-    await later.getByLabel("More").click();
-    await later
-      .getByRole("button", { name: /before another program changed it/ })
-      .first()
-      .click();
+    await restoreVersion(later, /before another editor saved/);
     await expectOnDisk("// typed last");
   });
 

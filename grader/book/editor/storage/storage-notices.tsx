@@ -65,8 +65,8 @@ function ConflictNotice({ workspace, file }: NoticeProps) {
   return (
     <div role="alert">
       <p>
-        <b>{file} was changed elsewhere,</b> and the editor now shows that version instead of your last edit
-        here. Whichever you choose, the other stays in the ⋯ menu.
+        <b>{file} was changed elsewhere,</b> and has lost something that you typed here. Whichever you choose,
+        the other version stays in the file's history.
       </p>
       <button type="button" onClick={() => workspace.settleConflict(file, true)}>
         Restore my edit

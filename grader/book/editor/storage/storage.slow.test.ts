@@ -7,6 +7,7 @@ import { book, chooseFromMenu, describeBook, waitForVerdict } from "#book/test-s
 import { readPristineStubs } from "#engine/course/chapters.ts";
 import { exercisePath, projectRoot } from "#engine/course/paths.ts";
 import { packWork, unpackWork } from "#engine/course/work-archive.ts";
+import { noProgressNote } from "#engine/progress/transfer.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import {
@@ -15,6 +16,7 @@ import {
   openEditor,
   pollOptions,
   replaceCode,
+  restoreVersion,
   selectFile,
   slug,
   useFreshProfile,
@@ -100,16 +102,16 @@ describeBook("the editor never loses work", () => {
     await page.getByRole("button", { name: "Restore my edit" }).click();
     await expectCode(page, "// ours");
     await page.reload();
-    await chooseFromMenu(page, /from another tab or program/);
+    await restoreVersion(page, /saved elsewhere, before you restored/);
     await expectCode(page, "// theirs");
   });
 
-  test("a reset and an import can be undone, and an import can add a file", async () => {
+  test("the history brings back what a reset and an import replaced, and an import can add a file", async () => {
     const page = await openEditor();
     await replaceCode(page, "// before the reset");
     await chooseFromMenu(page, /^Reset server.ts/);
     await expectCode(page, "import");
-    await chooseFromMenu(page, /before the reset/);
+    await restoreVersion(page, /Before the reset/);
     await expectCode(page, "// before the reset");
     const alerts: string[] = [];
     page.on("dialog", (dialog) => dialog.accept().then(() => alerts.push(dialog.message())));
@@ -120,7 +122,7 @@ describeBook("the editor never loses work", () => {
       .poll(() => alerts.join(), pollOptions)
       .toMatch(/can't be told.*Replace your work in 1 file.*Imported 2 changed files/s);
     await page.getByText("Open helpers.ts").waitFor({ state: "attached" });
-    await chooseFromMenu(page, /before the import/);
+    await restoreVersion(page, /Before the import/);
     await expectCode(page, "// before the reset");
   });
 
@@ -158,7 +160,7 @@ describeBook("the editor never loses work", () => {
     await replaceCode(first, "// a slip");
     await chooseFromMenu(first, /^Reset server.ts/);
     await first.reload();
-    await chooseFromMenu(first, /^Restore the version that passed 01.1/);
+    await restoreVersion(first, /✓ passed 01.1/);
     await expect
       .poll(() => first.evaluate(`JSON.parse(localStorage["/course/#work/${slug}/server.ts"] ?? "{}").text`))
       .toBe(files.get(`exercises/${slug}/server.ts`));
@@ -240,15 +242,18 @@ describeBook("the editor never loses work", () => {
       .toBe(entries[`work/${slug}`]);
   });
 
-  test("Undo keeps what it takes away, even an imported file", async () => {
-    const page = await openEditor();
-    await answerDialogs(page).importFile("server.ts", `// imported\n${stub}`);
-    await expectCode(page, "// imported");
-    await page.locator(".cm-content").press("ControlOrMeta+z");
-    await expect.poll(() => page.locator(".cm-content").innerText()).not.toContain("// imported");
-    await page.reload();
-    await chooseFromMenu(page, /before an undo/);
-    await expectCode(page, "// imported");
+  test("Undo takes back this tab's typing, and leaves what another tab typed", async () => {
+    const [page, other] = [await openEditor(), await openEditor()];
+    await page.locator(".cm-content").press("ControlOrMeta+End");
+    await page.keyboard.insertText("// mine");
+    await expectCode(other, "// mine");
+    await other.locator(".cm-content").press("ControlOrMeta+Home");
+    await other.keyboard.insertText("// theirs\n");
+    await expectCode(page, "// theirs");
+    await page.keyboard.press("ControlOrMeta+z");
+    await expect
+      .poll(() => page.evaluate(`JSON.parse(localStorage["/course/#work/${slug}/server.ts"]).text`))
+      .toBe(`// theirs\n${stub}`);
   });
 
   test("a pass is announced before it is replaced, and comes back with its code", async () => {
@@ -281,17 +286,19 @@ describeBook("the editor never loses work", () => {
     await findTick(page).waitFor({ state: "detached" });
     await page.locator(".cm-content").press("ControlOrMeta+Enter");
     await page.waitForFunction(`localStorage["/course/#progress/results/01.1"].includes("failed")`);
-    await chooseFromMenu(page, /^Restore the version that passed 01.1/);
+    await restoreVersion(page, /✓ passed 01.1/);
     await findTick(page).waitFor({ state: "attached" });
     await page.reload();
     await findTick(page).waitFor({ state: "attached" });
   });
 
-  test("a single file goes to its own chapter, and a folder or a rezipped archive is taken", async () => {
+  test("a single file goes to its own chapter, and a folder or a rezipped archive is taken, with a note that it has no progress", async () => {
     const page = await openEditor();
     const { messages, importFile } = answerDialogs(page);
     const expectImport = (path: string) =>
-      expect.poll(() => messages.at(-1), pollOptions).toBe(`Imported 1 changed file.\nexercises/${path}`);
+      expect
+        .poll(() => messages.at(-1), pollOptions)
+        .toBe(`Imported 1 changed file.\n${noProgressNote}\nexercises/${path}`);
     for (const [chapter, file] of [
       ["04-quorum-store", "replica.ts"],
       ["05-partitioning", "server.ts"],
@@ -305,7 +312,7 @@ describeBook("the editor never loses work", () => {
     );
     await expectImport(`${slug}/client.ts`);
     const folder = createTestFolder();
-    writeFileAtomic(exercisePath(folder, slug, "server.ts"), Buffer.from("// déjà vu", "latin1"));
+    writeFileAtomic(exercisePath(folder, slug, "server.ts"), Buffer.from("\ufeff// déjà vu", "utf16le"));
     const chooser = page.waitForEvent("filechooser");
     await chooseFromMenu(page, /^Import a folder/);
     await (await chooser).setFiles(folder);
@@ -325,7 +332,7 @@ describeBook("the editor never loses work", () => {
       await findTick(first).waitFor({ state: "attached" });
       await expect.poll(() => first.locator(".predict .explanation:not(:empty)").count()).toBe(1);
       answerDialogs(first);
-      await chooseFromMenu(first, /before the reset/);
+      await restoreVersion(first, /Before the reset/);
       await expectCode(first, "// Before the reset.");
       const second = await openEditor({ base: await hostSecondBook() });
       await findTick(second).waitFor({ state: "attached" });
@@ -334,10 +341,25 @@ describeBook("the editor never loses work", () => {
       await expectCode(first, "// Before the reset.");
       await expect.poll(() => readStorage(first)).toMatchObject(entries);
       await seedStorage({ [`work/${slug}/server.ts`]: '{"text":"// from a tab that stayed open"}' });
-      await chooseFromMenu(first, /from an earlier edition/);
+      await restoreVersion(first, /From an earlier edition/);
       await expectCode(first, "// from a tab that stayed open");
     },
   );
+
+  test("the pass, the prediction and the backups that release 2.3.0 stored are all there", async () => {
+    const sample = unzipSync(
+      readFileSync(join(projectRoot, "grader/engine/progress/samples/release-2.3.0.zip")),
+    );
+    await seedStorage(JSON.parse(Buffer.from(sample["local-storage.json"] ?? []).toString()));
+    const page = await openEditor();
+    await findTick(page).waitFor({ state: "attached" });
+    await expect.poll(() => page.locator(".predict .explanation:not(:empty)").count()).toBe(1);
+    answerDialogs(page);
+    await restoreVersion(page, /Before the reset/);
+    await expectCode(page, "// Before the reset.");
+    await restoreVersion(page, /✓ .*passed 01.1/);
+    await findTick(page).waitFor({ state: "attached" });
+  });
 
   test("what an earlier release stored is all there even if a copy doesn't fit", async () => {
     const backups = Array.from({ length: 45 }, (_, i) => [
@@ -347,10 +369,10 @@ describeBook("the editor never loses work", () => {
     await seedStorage({ ...Object.fromEntries(backups), [`work/${slug}/server.ts`]: '{"text":"// mine"}' });
     const page = await openEditor();
     await expectCode(page, "// mine");
-    await chooseFromMenu(page, /number 0\./);
+    await restoreVersion(page, /Number 0\./);
     await expectCode(page, "// old 0");
     await page.reload();
-    await chooseFromMenu(page, /before restoring/);
+    await restoreVersion(page, /Before you restored/);
     await expectCode(page, "// mine");
   });
 

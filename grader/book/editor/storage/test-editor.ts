@@ -58,3 +58,11 @@ export async function replaceCode(page: Page, text: string): Promise<void> {
 
 export const expectCode = (page: Page, text: string) =>
   expect.poll(() => page.locator(".cm-content").innerText(), pollOptions).toContain(text);
+
+/** Opens the newest version in the file's history whose description matches, and restores it. */
+export async function restoreVersion(page: Page, name: RegExp): Promise<void> {
+  await chooseFromMenu(page, /^History of/);
+  await page.locator("#history").getByRole("button", { name }).first().click();
+  await page.getByRole("button", { name: "Restore this version" }).click();
+  await page.locator("#history").waitFor({ state: "detached" });
+}

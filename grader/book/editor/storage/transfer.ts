@@ -15,7 +15,7 @@ import {
   readBroughtWork,
 } from "#engine/course/work-archive.ts";
 import { describePassingCode, findPassingCode } from "#engine/progress/passing-code.ts";
-import { planProgressImport } from "#engine/progress/transfer.ts";
+import { noProgressNote, planProgressImport } from "#engine/progress/transfer.ts";
 import { pluralize } from "#lib/text";
 import { readBrowserFiles } from "./file-storage.ts";
 import { WorkspaceFiles } from "./workspace-files.ts";
@@ -46,7 +46,7 @@ export async function importWork({ slug }: WorkspaceFiles, uploads: readonly Fil
   if (!plan || !(await confirmImport(plan.changes))) return;
   for (const { workspace, file, text } of plan.changes)
     await workspace.replaceConfirmed(new Map([[file, text]]), "before the import");
-  const kept = plan.progress === undefined ? [] : await addProgress(plan.progress);
+  const kept = plan.progress === undefined ? [noProgressNote] : await addProgress(plan.progress);
   recheckProgress();
   const failure = plan.changes.find(({ workspace }) => workspace.saveFailure)?.workspace.saveFailure;
   const lines = [
@@ -78,7 +78,7 @@ async function confirmImport(changes: readonly ImportedFile[]): Promise<boolean>
   );
   const lines = [
     ...(passing.parts.length > 0 ? [describePassingCode(passing)] : []),
-    `Replace your work in ${pluralize(replaced.length, "file")}? Each one's ⋯ menu will keep your version.`,
+    `Replace your work in ${pluralize(replaced.length, "file")}? Each one's history will keep your version.`,
     ...replaced.map(({ path }) => path),
   ];
   return replaced.length === 0 || confirm(lines.join("\n"));

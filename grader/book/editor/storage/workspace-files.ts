@@ -19,7 +19,6 @@ import {
   passingCodeAssurance,
 } from "#engine/progress/passing-code.ts";
 import type { LayerSources } from "../grading/request.ts";
-import { undoneTypingReason } from "./backups.ts";
 import { FileSaver } from "./file-saver.ts";
 import {
   createBrowserStorage,
@@ -41,6 +40,13 @@ export interface StubUpdate {
   readonly oldStub: string;
   readonly newStub: string;
 }
+
+/** A text, or a backup, which may have bytes that its text doesn't tell. */
+export type FileVersion = string | FileBackup;
+
+/** Returns the text of a version. */
+export const getText = (version: FileVersion): string =>
+  typeof version === "string" ? version : version.text;
 
 /** A chapter's files as the editor sees them: the stubs, overlaid with the reader's edits. */
 export class WorkspaceFiles {
@@ -171,14 +177,20 @@ export class WorkspaceFiles {
    * Replaces a file's whole text, and keeps the old one as a backup. `reason` labels that, as in "before the reset".
    * Returns false if the file has code that passes, and the reader chose to keep it.
    */
-  replace(file: string, text: string, reason: string): Promise<boolean> {
+  replace(file: string, text: FileVersion, reason: string): Promise<boolean> {
     return this.replaceAll(new Map([[file, text]]), reason);
   }
 
   /** Like `replace`, for files that belong together. With a `question`, it asks even if none of their code passes. */
-  async replaceAll(texts: ReadonlyMap<string, string>, reason: string, question?: string): Promise<boolean> {
+  async replaceAll(
+    texts: ReadonlyMap<string, FileVersion>,
+    reason: string,
+    question?: string,
+  ): Promise<boolean> {
     await this.flush();
-    const changes = new Map([...texts].map(([file, text]) => [toExercisePath(this.slug, file), text]));
+    const changes = new Map(
+      [...texts].map(([file, version]) => [toExercisePath(this.slug, file), getText(version)]),
+    );
     const passes = (await waitForScores()).filter(({ change }) => !change);
     const passing = await findPassingCode(changes, passes, [this.slug], WorkspaceFiles.fingerprint);
     const warning =
@@ -189,9 +201,10 @@ export class WorkspaceFiles {
   }
 
   /** Like `replaceAll`, once the reader has agreed. */
-  async replaceConfirmed(texts: ReadonlyMap<string, string>, reason: string): Promise<void> {
+  async replaceConfirmed(texts: ReadonlyMap<string, FileVersion>, reason: string): Promise<void> {
     for (const [file, text] of texts) {
-      if (text === this.text(file)) continue;
+      if (typeof text !== "string") await this.#saver.restore(file, text, reason);
+      if (typeof text !== "string" || text === this.text(file)) continue;
       this.#saver.replace(file, text, reason);
       this.#notify(file);
     }
@@ -213,11 +226,6 @@ export class WorkspaceFiles {
     return parts.map(({ part }) => reply[part]?.code?.fingerprint);
   };
 
-  /** Returns the text of a backup that matches. */
-  async findBackup(file: string, isMatch: (text: string) => boolean): Promise<string | undefined> {
-    return (await this.#storage.listBackups(file)).map(({ text }) => text).find(isMatch);
-  }
-
   /** Backs up the texts that have passed, apart from any stubs. */
   async savePass(texts: FileContents, pass: CodePass): Promise<void> {
     const changed = Object.entries(texts).filter(([file, text]) => text !== this.stub(file));
@@ -228,14 +236,9 @@ export class WorkspaceFiles {
     this.#notify();
   }
 
-  /** Returns a file's distinct versions other than its stub, newest first, but with passes at the top and undone typing at the end. */
+  /** Returns a file's backups, newest first. */
   async listBackups(file: string): Promise<FileBackup[]> {
-    const rank = ({ isPass, reason }: FileBackup) => (isPass ? 0 : reason === undoneTypingReason ? 2 : 1);
-    const backups = (await this.#storage.listBackups(file)).sort(
-      (a, b) => rank(a) - rank(b) || b.time - a.time,
-    );
-    const seen = new Set([this.stub(file)]);
-    return backups.filter(({ text }) => !seen.has(text) && seen.add(text));
+    return (await this.#storage.listBackups(file)).sort((a, b) => b.time - a.time);
   }
 
   reset(file: string): void {

@@ -16,6 +16,8 @@ export interface PositionRequest {
    * - `"save"`: the position after the moves, with `savedOutcome`.
    */
   readonly mode: "open" | "play" | "finish" | "save";
+  /** See `TakeoverStart`. */
+  readonly isSimilar?: boolean | undefined;
 }
 
 /** A run after its moves. */

@@ -52,7 +52,7 @@ export class TakeoverSession {
 
   /** Computes a position. It calls `onMove` with the index of each move before playing it, which locates a hang. */
   async getPosition(
-    { played, mode }: PositionRequest,
+    { played, mode, isSimilar }: PositionRequest,
     onMove: (index: number) => void = () => {},
   ): Promise<PositionResult> {
     const stopRecording = startRecordingOutput(() => this.#trace);
@@ -60,8 +60,8 @@ export class TakeoverSession {
       const original = await this.#load(played.replay);
       const isFollowing = played.moves.length === 0 && mode !== "finish";
       const position = isFollowing
-        ? this.#follow(original, played, mode === "open")
-        : this.#depart(original, { played, mode }, onMove);
+        ? this.#follow(original, played, mode === "open", isSimilar)
+        : this.#depart(original, { played, mode, isSimilar }, onMove);
       if (mode !== "save") return position;
       const failure = isFollowing ? original.failure : this.#finish(original, played, onMove);
       return { ...position, savedOutcome: failure ?? { status: "passed", message: "" } };
@@ -83,7 +83,12 @@ export class TakeoverSession {
   }
 
   /** Describes a point of the original run, where only the test's own verdict counts. */
-  #follow(original: OriginalRun, requested: MoveReplay, needsNext: boolean): TakeoverPosition {
+  #follow(
+    original: OriginalRun,
+    requested: MoveReplay,
+    needsNext: boolean,
+    isSimilar = false,
+  ): TakeoverPosition {
     const whole = original.record(requested.eventCount);
     const moves = listOriginalMoves(whole);
     const lastPoint =
@@ -97,6 +102,9 @@ export class TakeoverSession {
     const { driver, trace } = this.#live;
     const failure = next ? undefined : original.failure;
     const verb = original.failure ? "fails" : "passes";
+    const name = isSimilar
+      ? "a similar run, with other IDs and times than the verdict"
+      : "the original run, with all of its checks";
     const recording = buildRecording(trace, { virtualMs: next ? driver.now : whole.endMs });
     const firstIndex = latest?.firstIndex ?? recording.events.length;
     const isWait = latest && (!latest.event || isTestTimer(whole, latest.event)) && latest.waitMs >= 1;
@@ -114,7 +122,7 @@ export class TakeoverSession {
       handlerIndex: findHandlerIndex(recording, firstIndex, repeated),
       stage: { ...stage, caption: narrateSince(recording, firstIndex, wait) },
       next: next && { ...describeNextMove(driver, whole, next), isLast: next === moves.at(-1) },
-      checks: `This is ${next ? "" : "the end of "}the original run, with all of its checks. It ${verb} on this code.`,
+      checks: `This is ${next ? "" : "the end of "}${name}. It ${verb} on this code.`,
       checksLiveness: true,
       moveRows: [],
       skipped: [],
@@ -134,7 +142,7 @@ export class TakeoverSession {
   /** Describes the run after the player's own moves. */
   #depart(
     original: OriginalRun,
-    { played, mode }: PositionRequest,
+    { played, mode, isSimilar }: PositionRequest,
     onMove: (index: number) => void,
   ): TakeoverPosition {
     // Unlike the stage, a finished run can be inspected at any event.
@@ -157,7 +165,7 @@ export class TakeoverSession {
       hasHistory: hasHistory(played),
       handlerIndex: findHandlerIndex(recording, firstIndex, latest),
       stage: { ...stage, caption: narrateSince(recording, firstIndex, latest) },
-      checks: `You have left the original run. ${original.describeChecks(driver)}`,
+      checks: `You have left the ${isSimilar ? "similar" : "original"} run. ${original.describeChecks(driver)}`,
       checksLiveness: driver.checksLiveness,
       moveRows: [...moveRows],
       skipped: [...skipped],

@@ -85,7 +85,9 @@ export function TakeoverPane({ start, link, onChange, onLeave }: TakeoverPanePro
       {current && !isEdited && (isOnStage || !isBusy) && (
         <Outcome position={current} isFinished={request.mode === "finish"} editNote={editNote} link={link} />
       )}
-      {position && isOnStage && <TakeoverStage position={position} onPlay={(next) => ask("play", next)} />}
+      {position && isOnStage && (
+        <TakeoverStage position={position} isSimilar={start.isSimilar} onPlay={(next) => ask("play", next)} />
+      )}
       {current && !isOnStage && !isBusy && <Playback position={current} texts={texts} link={link} />}
     </section>
   );

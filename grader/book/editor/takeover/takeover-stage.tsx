@@ -10,6 +10,7 @@ import type { TakeoverPosition } from "./position.ts";
 
 interface TakeoverStageProps {
   readonly position: TakeoverPosition;
+  readonly isSimilar?: boolean | undefined;
   /** Called with the run that a click leads to. */
   onPlay(played: MoveReplay): void;
 }
@@ -18,7 +19,7 @@ const sideMargins = 16;
 const introduction = "You are the network. Click a message to deliver it, or a timer to fire it.";
 
 /** Shows a position on the puzzles' stage, below the original run's next move and above the fields of one node. */
-export function TakeoverStage({ position, onPlay }: TakeoverStageProps) {
+export function TakeoverStage({ position, isSimilar, onPlay }: TakeoverStageProps) {
   const { stage, played, previous, next, failure } = position;
   const { ref, width } = useViewport();
   const [picked, setPicked] = useState<{
@@ -43,7 +44,8 @@ export function TakeoverStage({ position, onPlay }: TakeoverStageProps) {
           title={toVisibleText(next.contents)}
           onClick={() => follow(next.to)}
         >
-          <small>Next in the original run:</small> {toVisibleText(next.description)}
+          <small>Next in the {isSimilar ? "similar" : "original"} run:</small>{" "}
+          {toVisibleText(next.description)}
         </button>
       )}
       <Stage

@@ -18,6 +18,8 @@ export interface TakeoverStart {
   readonly setupHash?: string;
   /** The part whose test made the run, such as "04.2". */
   readonly part?: string | undefined;
+  /** Whether the run only stands in for the one in the verdict, which came from the model checker. */
+  readonly isSimilar?: boolean;
   /** Whether the reader is returning to this position, which must then open exactly as they left it. */
   readonly isResumed?: boolean;
 }
@@ -65,7 +67,7 @@ export function useTakeover(start: TakeoverStart, workspace: WorkspaceFiles) {
       // Opening may have moved the point of takeover, which an edit must not move again.
       const sent = old && request.mode === "open" ? ({ played: old.played, mode: "play" } as const) : request;
       const result = await worker.current.client
-        .getPosition(sent)
+        .getPosition({ ...sent, isSimilar: start.isSimilar })
         .catch(({ message }) => ({ refusal: String(message) }));
       isRunning = false;
       const checked = checkLink(result, start);

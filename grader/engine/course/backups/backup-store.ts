@@ -5,9 +5,11 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { hashString } from "#lib/random";
+import { decodeText } from "#support/decode-text.ts";
 import { isFolder, writeFileAtomic } from "#support/files.ts";
-import { readTextFile } from "#support/text-file.ts";
 import { folders } from "../paths.ts";
+import { encodeLike } from "./encode-like.ts";
 import { type CodePass, describeCodePass, formatPassName, parsePassName } from "./passed-code.ts";
 
 /** A version of a file that the learner can restore, because it passed, or was replaced by something other than typing. */
@@ -19,11 +21,18 @@ export interface FileBackup {
   readonly reason: string;
   /** Marks code that passed, which no number of other backups displaces. */
   readonly isPass?: true;
+  /** For a backup on disk, the hash by which `findBackup` knows its bytes. Files with the same text can differ in those. */
+  readonly checksum?: number;
 }
 
 /** The folder of all backups. */
 export const backupsFolder = `${folders.state}/backups`;
 const reasonFile = "reason.txt";
+
+/** Returns a file's contents, or undefined if there is no such file. */
+export const readBytes = (path: string): Buffer | undefined =>
+  existsSync(path) ? readFileSync(path) : undefined;
+const hashBytes = (bytes: Buffer) => hashString(bytes.toString("latin1"));
 
 /** Writes the contents of some files to a new backup, and returns its folder. */
 export function writeBackup(
@@ -45,11 +54,12 @@ export function writeBackup(
 /** Saves a file as it was when it passed. */
 export function writePassedFile(root: string, path: string, text: string, pass: CodePass): void {
   const target = join(root, backupsFolder, formatPassName(pass), path);
-  const old = existsSync(target) ? readTextFile(target) : undefined;
-  if (old !== undefined && old !== text)
-    writeBackup(root, [[path, old]], describeCodePass(pass), statSync(target).mtime);
+  const old = readBytes(target);
+  const bytes = encodeLike(text, readBytes(join(root, path)));
   // The file's time says when this code first passed.
-  if (old !== text) writeFileAtomic(target, text);
+  if (old?.equals(bytes)) return;
+  if (old) writeBackup(root, [[path, old]], describeCodePass(pass), statSync(target).mtime);
+  writeFileAtomic(target, bytes);
 }
 
 /** Returns a file's backups, in no particular order. */
@@ -57,32 +67,35 @@ export function readBackups(root: string, path: string): FileBackup[] {
   const parent = join(root, backupsFolder);
   return (isFolder(parent) ? readdirSync(parent) : []).flatMap((name): FileBackup | [] => {
     const time = Date.parse(name.replace(/T(\d\d)-(\d\d)-(\d\d)-/, "T$1:$2:$3."));
-    const read = (file: string) =>
-      existsSync(join(parent, name, file)) ? readTextFile(join(parent, name, file)) : undefined;
-    const text = read(path);
+    const bytes = readBytes(join(parent, name, path));
+    if (!bytes) return [];
+    const content = { text: decodeText(bytes), checksum: hashBytes(bytes) };
     const pass = parsePassName(name);
-    if (pass && text !== undefined)
+    if (pass)
       return {
-        text,
+        ...content,
         time: statSync(join(parent, name, path)).mtimeMs,
         reason: describeCodePass(pass),
         isPass: true,
       };
-    return text === undefined || Number.isNaN(time)
-      ? []
-      : { text, time, reason: read(reasonFile)?.trim() ?? "" };
+    const reason =
+      readBytes(join(parent, name, reasonFile))
+        ?.toString()
+        .trim() ?? "";
+    return Number.isNaN(time) ? [] : { ...content, time, reason };
   });
 }
 
-/** Returns the exact bytes of the newest backup of a file whose text matches. */
+/** Returns the exact bytes of the newest backup of a file that matches. */
 export function findBackup(
   root: string,
   path: string,
-  isMatch: (text: string) => boolean,
+  isMatch: (text: string, checksum: number) => boolean,
 ): Buffer | undefined {
   const parent = join(root, backupsFolder);
-  const found = (isFolder(parent) ? readdirSync(parent).sort() : [])
-    .map((name) => join(parent, name, path))
-    .findLast((file) => existsSync(file) && isMatch(readTextFile(file)));
-  return found === undefined ? undefined : readFileSync(found);
+  // The folders that are named after a time come last, and so are preferred.
+  return (isFolder(parent) ? readdirSync(parent) : [])
+    .sort((a, b) => Number(/^\d/.test(a)) - Number(/^\d/.test(b)) || a.localeCompare(b))
+    .flatMap((name) => readBytes(join(parent, name, path)) ?? [])
+    .findLast((bytes) => isMatch(decodeText(bytes), hashBytes(bytes)));
 }

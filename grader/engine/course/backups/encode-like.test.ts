@@ -1,15 +1,35 @@
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { decodeText } from "#support/decode-text.ts";
 import { encodeLike } from "./encode-like.ts";
 
-const original = Buffer.from("// José\r\n", "latin1");
-const text = '// José\nconst τ = "a → 🙂";\n';
+const lineBytes = fc.tuple(fc.uint8Array({ min: 0x20, maxLength: 12 }), fc.constantFrom("\n", "\r\n"));
 
-test("our characters keep their meaning in a file whose encoding lacks them", () => {
-  expect(encodeLike(text, original, true).toString("latin1")).toBe(
-    '// José\r\nconst \\u03c4 = "a \\u2192 \\ud83d\\ude42";\r\n',
-  );
+test("an edit of one line leaves the bytes of all others alone, whatever they are", async () => {
+  const property = fc.property(fc.array(lineBytes, { minLength: 1 }), fc.nat(), (pieces, choice) => {
+    const lines = pieces.map(([bytes, end], i) =>
+      Buffer.concat([Buffer.from(`// ${i} `), bytes, Buffer.from(end)]),
+    );
+    const original = Buffer.concat(lines);
+    const at = choice % lines.length;
+    const text = decodeText(original)
+      .split("\n")
+      .toSpliced(at + 1, 0, "τ → 🙂")
+      .join("\n");
+    const added = Buffer.from(`τ → 🙂${pieces[at]?.[1]}`);
+    expect(encodeLike(text, original)).toEqual(Buffer.concat(lines.toSpliced(at + 1, 0, added)));
+  });
+  await fc.assert(property, { seed: 1 });
 });
 
-test("such a file becomes UTF-8 if the learner types them", () => {
-  expect(encodeLike(text, original).toString()).toBe(text.replaceAll("\n", "\r\n"));
+test("a text that hasn't changed keeps every byte", async () => {
+  const property = fc.property(
+    fc.constantFrom("", "fffe", "feff", "efbbbf"),
+    fc.uint8Array(),
+    (mark, rest) => {
+      const original = Buffer.concat([Buffer.from(mark, "hex"), rest]);
+      expect(encodeLike(decodeText(original), original)).toEqual(original);
+    },
+  );
+  await fc.assert(property, { seed: 1 });
 });

@@ -5,39 +5,41 @@
  * Another program can overwrite a file at any time, even while the book is closed. So the book's last save has a copy, which
  * becomes a backup once the file turns out to differ. Paths are relative to the workbook, with forward slashes.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { decodeText } from "#support/decode-text.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { moveFile, removePath } from "#support/move-file.mjs";
 import { toExercisePath } from "../layers.ts";
 import { folders } from "../paths.ts";
-import { backupsFolder, writeBackup } from "./backup-store.ts";
+import { backupsFolder, readBytes, writeBackup } from "./backup-store.ts";
 import { encodeLike } from "./encode-like.ts";
 import { isOverwritten } from "./overwritten.ts";
 
-/** Returns where these are kept: the book's last save, the text that its edits began from, and an unsettled conflict. */
+/** Returns where these are kept: the book's last save, the text that its edits began from, the lines of its saves since, and an unsettled conflict. */
 function locateCopies(root: string, path: string) {
   const locate = (folder: string) => join(root, backupsFolder, folder, path);
   return {
     lastSave: locate("last-saved-in-the-book"),
     base: locate("before-editing-in-the-book"),
+    stale: locate("lines-saved-in-the-book"),
     conflict: locate("conflicts"),
   };
 }
 
-const readBytes = (path: string) => (existsSync(path) ? readFileSync(path) : undefined);
 const decode = (bytes: Buffer | undefined) => bytes && decodeText(bytes);
 
 /** Returns a file's bytes. If they aren't what the book saved last, it backs that up, and records any conflict. */
 function readAndCompare(root: string, path: string): Buffer | undefined {
   const copies = locateCopies(root, path);
   const bytes = readBytes(join(root, path));
-  const ours = decode(readBytes(copies.lastSave));
-  if (ours === undefined || ours === decode(bytes)) return bytes;
+  const ours = readBytes(copies.lastSave);
+  if (ours === undefined || bytes?.equals(ours)) return bytes;
   writeBackup(root, [[path, ours]], "before another program changed it", statSync(copies.lastSave).mtime);
-  if (isOverwritten(decode(readBytes(copies.base)) ?? "", ours, decode(bytes) ?? ""))
-    writeConflict(root, path, ours);
+  const [base = "", stale = ""] = [copies.base, copies.stale].map((copy) => decode(readBytes(copy)));
+  const edit = { base, text: decodeText(ours), stale };
+  const displacedBy = decode(bytes) ?? "";
+  if (isOverwritten(edit, displacedBy)) writeConflict(root, path, JSON.stringify({ ...edit, displacedBy }));
   removePath(copies.lastSave);
   return bytes;
 }
@@ -47,7 +49,7 @@ export function readExercise(root: string, path: string): string | undefined {
   return decode(readAndCompare(root, path));
 }
 
-/** Returns the book's edits that other versions of a chapter's files have displaced, by name, until they are settled. */
+/** Returns the book's edits that other versions of a chapter's files have displaced, by name, until they are settled. See `parseConflict`. */
 export function readConflicts(root: string, slug: string): { [file: string]: string | undefined } {
   const list = (folder: string) =>
     (existsSync(folder) ? readdirSync(folder) : []).filter((name) => name.endsWith(".ts"));
@@ -85,8 +87,12 @@ export function saveFromBook(
   if (!isOwn) writeFileAtomic(copies.base, current);
   if (old && (reason || !isOwn))
     writeBackup(root, [[path, old]], reason ?? "before you edited it in the book");
-  writeExercise(root, path, encodeLike(text, old));
-  writeFileAtomic(copies.lastSave, text);
+  // Another editor may have loaded any of the book's saves, and may write it back later.
+  const stale = isOwn ? `${decode(readBytes(copies.stale)) ?? ""}\n${current}` : "";
+  writeFileAtomic(copies.stale, [...new Set(stale.split("\n"))].join("\n"));
+  const bytes = encodeLike(text, old);
+  writeExercise(root, path, bytes);
+  writeFileAtomic(copies.lastSave, bytes);
   return text;
 }
 
@@ -112,7 +118,7 @@ export function replaceFiles(
     if (latest && !old.get(path)?.equals(latest)) writeBackup(root, [[path, latest]], reason, now);
     // The learner has asked for this change, so it is no conflict.
     removePath(locateCopies(root, path).lastSave);
-    writeExercise(root, path, typeof content === "string" ? encodeLike(content, latest, true) : content);
+    writeExercise(root, path, typeof content === "string" ? encodeLike(content, latest) : content);
   }
   return folder;
 }

@@ -1,0 +1,36 @@
+import { useEffect, useMemo, useRef } from "preact/hooks";
+import type { CodeEditor } from "../code-mirror.ts";
+import type { ShownLesson } from "../lesson.ts";
+import type { EditorPlace } from "../navigation.ts";
+import type { WorkbenchProps } from "../use-workbench.ts";
+import { isLaterRule, listChapterRules } from "./step-rules.ts";
+
+/** Keeps the editor on the step that the lesson shows. Call it after the hook that opens `place`. */
+export function useStepRules(
+  { workspace, rubric }: WorkbenchProps,
+  { part: { part }, step }: ShownLesson,
+  place: EditorPlace,
+  editor: { readonly current: CodeEditor | undefined },
+): void {
+  const rules = useMemo(
+    () =>
+      listChapterRules(
+        rubric.parts,
+        Object.fromEntries(workspace.files.map((file) => [file, workspace.stub(file)])),
+      ),
+    [],
+  );
+  /** The step for which each file was last folded. What the reader unfolds stays open until the next one. */
+  const folded = useRef(new Map<string, string>());
+  useEffect(() => {
+    if (folded.current.get(place.file) === `${part}/${step}`) return;
+    folded.current.set(place.file, `${part}/${step}`);
+    editor.current?.foldRules(rules.filter((rule) => step !== undefined && isLaterRule(rule, part, step)));
+  }, [place, part, step]);
+  useEffect(() => {
+    const current = rules.filter((rule) => rule.part === part && rule.steps.includes(step ?? 0));
+    // A rule that spans several steps is news only in the first.
+    const added = current.filter(({ steps }) => steps[0] === step);
+    if (place.isStepStart) editor.current?.showStepStart(added.length > 0 ? added : current);
+  }, [place]);
+}
