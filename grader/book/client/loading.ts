@@ -30,7 +30,7 @@ let previous: ReloadState | undefined;
 const isSafeToReload = () =>
   unsavedCode.size === 0 &&
   !listStoredKeys("progress/").some(isUnstored) &&
-  !document.querySelector(".takeover, .sql-console");
+  !document.querySelector(".takeover, .sql-console.has-unsaved-work");
 const readScriptPath = () => document.querySelector("script[data-required]")?.getAttribute("src") ?? "";
 const listFields = (label: string | null) =>
   [...document.querySelectorAll("textarea")].filter(({ ariaLabel }) => ariaLabel === label);

@@ -9,7 +9,7 @@ import {
   PagePath,
   type PagerLink,
 } from "../pages/page-path.ts";
-import { type BookPart, course, readEmbedded } from "./course-path.ts";
+import { type BookPart, buildPath, course, readEmbedded } from "./course-path.ts";
 
 /** The cover, the slides and the lists have no outline. */
 const outline: DocumentOutline | undefined = readEmbedded("outline");
@@ -53,6 +53,20 @@ export function showPathInPages(path: LearningPath<BookPart>): void {
       setNote(link.querySelector(".path-note"), pagePath.hasOptionalNote(page) ? "optional" : "");
     }
   }
+}
+
+/** Returns the main button that follows a puzzle or a quiz. It leads on along the path from that page or, on the cover, where Continue does. */
+export function findWayOn(
+  element: Element | null,
+): { readonly href: string; readonly text: string } | undefined {
+  const begin = document.querySelector<HTMLAnchorElement>("#begin");
+  if (begin) return { href: begin.href, text: begin.text };
+  const page =
+    outline?.pages[
+      [...document.querySelectorAll("main > .page")].findIndex((each) => each.contains(element))
+    ];
+  const link = outline && page && new PagePath(buildPath(), outline).findWayOn(page);
+  return link && { href: link.href, text: `${link.label}: ${link.title}` };
 }
 
 function setNote(note: Element | null, text: string): void {

@@ -11,7 +11,13 @@ import { allParts, type BookPart, formatReading, getPartUrl, getReadingUrl } fro
 import { showPathInPages } from "./path-pages.ts";
 import { readProgress, readScore } from "./progress-store.ts";
 import { type BookmarkTarget, hasBookmark, keepBookmark, requestBookmark } from "./reading/bookmark.ts";
-import { getReadingId, hasReadCore, isDue, skipReading } from "./reading/reading-progress.ts";
+import {
+  getReadingId,
+  hasBegunReading,
+  hasReadCore,
+  isDue,
+  skipReading,
+} from "./reading/reading-progress.ts";
 
 type BookPath = LearningPath<BookPart>;
 
@@ -53,17 +59,18 @@ export function showPath(path: BookPath, isStarted: boolean): void {
   for (const list of selectAll(".path-stops"))
     list.replaceChildren(...(isStarted || !list.closest(".hero") ? createStops(path, current) : []));
   const hasTyped = readProgress().places[latest ?? ""]?.editedStep !== undefined;
+  const url = reading ? getReadingUrl(reading) : next ? getResumeUrl(next) : "";
+  const hasBegun = isStarted || hasTyped || hasBookmark(url) || hasBegunReading();
   // The invitation is to the first part of the book, where a path of the reader's own may not begin.
-  const isInvited = !(isStarted || hasTyped) && (path.kind !== "custom" || next === allParts[0]);
-  const url = reading && !isInvited ? getReadingUrl(reading) : next ? getResumeUrl(next) : "";
+  const isInvited = !hasBegun && (path.kind !== "custom" || next === allParts[0]);
   offer = { reading, url, isOneStep: readProgress().places[next?.part ?? ""] !== undefined };
   skipButton?.toggleAttribute("hidden", isInvited || !reading);
   if (!button) return;
-  if (isInvited && !hasBookmark(url)) {
+  if (isInvited) {
     button.textContent = invitation.text;
     button.href = invitation.href;
-  } else if (reading && !isInvited) {
-    button.textContent = `${isStarted || hasTyped ? "Continue" : "Start"} with ${formatReading(reading)}`;
+  } else if (reading) {
+    button.textContent = `${hasBegun ? "Continue" : "Start"} with ${formatReading(reading)}`;
     button.href = getReadingUrl(reading);
   } else if (next) {
     button.textContent = `Continue with ${next.part} ${next.title}`;

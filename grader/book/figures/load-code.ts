@@ -32,6 +32,7 @@ export async function loadCode(
   }
   if (serverUrl === undefined) return undefined;
   const response = await fetch(new URL(toCompiledPath(slug, target), serverUrl));
+  if (!response.ok) throw new Error(`The code couldn't be downloaded (status ${response.status}).`);
   const submission: CompiledSubmission | null = await response.json();
   return submission ? await instantiate(submission) : undefined;
 }

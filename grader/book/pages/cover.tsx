@@ -35,27 +35,18 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
     <main id="text" tabindex={-1} class="cover">
       <div class="hero">
         <div>
-          <p class="eyebrow">{bookTitle}</p>
           <h1>
             {renderWordings(path, "Build a database.", "Build a cluster.")} <span>Watch it break.</span>{" "}
             <span>See exactly why.</span>
           </h1>
           <p class="pitch">{renderWordings(path, pitch, partialPitch)}</p>
+          <PathOffer course={course} />
           <a id="begin" class="button" href={`./${first?.name}.html${place}`}>
             {start}
           </a>{" "}
           <button type="button" id="skip-reading" hidden>
             Skip this reading
           </button>
-          <p class="invitations">
-            {sortPuzzles(course).length > 0 && (
-              <a class="invitation" href="./puzzles.html">
-                Play the puzzles
-              </a>
-            )}
-            <ConsoleLink course={course} kind="invitation" />
-          </p>
-          <PathOffer course={course} />
           <p class="course-total" />
           <div class="path-stops" />
           <p class="facts">{chapters.length} chapters · graded in your browser · open source</p>
@@ -71,7 +62,9 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
         <RawHtml html={road} />
         <div class="road-end">
           {path.kind === "main" && <p>{describeMainPath(path.parts.length)}</p>}
-          <PathChoice path={path} name="cover-path" /> <ConsoleLink course={course} kind="button" />
+          <PathChoice path={path} name="cover-path" />{" "}
+          {sortPuzzles(course).length > 0 && <a href="./puzzles.html">Play the puzzles</a>}
+          <ConsoleLink course={course} />
         </div>
       </section>
       <BookMap course={course} />
@@ -87,13 +80,13 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
   });
 }
 
-/** Links to the SQL console, for a reader whose path leads there. `kind` is the link's CSS class. */
-function ConsoleLink({ course, kind }: { course: readonly CourseChapter[]; kind: string }) {
+/** Links to the SQL console, for a reader whose path leads there. */
+function ConsoleLink({ course }: { course: readonly CourseChapter[] }) {
   const capstone = course.find(({ parts, manifest }) => parts.length > 0 && manifest.hasConsole);
   if (!capstone) return null;
   const isHidden = !buildsEverything(buildDefaultPath(course));
   return (
-    <a class={kind} href={`./${capstone.name}.html?console`} data-builds="all" hidden={isHidden}>
+    <a href={`./${capstone.name}.html?console`} data-builds="all" hidden={isHidden}>
       Try the finished database
     </a>
   );

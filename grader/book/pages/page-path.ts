@@ -148,6 +148,19 @@ export class PagePath {
     const target = isOnPath ? ahead.find((other) => !this.isOptional(other)) : ahead[0];
     const label = step < 0 ? "Previous" : target && this.isOffPath(target) ? "Also optional" : "Next";
     if (target) return { href: `#${target.id}`, title: formatPageTitle(target), label };
+    return this.#linkToDocument(step, label);
+  }
+
+  /** Returns the link to the first page after this one that isn't optional, which may be in the next chapter. */
+  findWayOn(page: PageOutline): PagerLink | undefined {
+    const { pages } = this.#outline;
+    const target = pages.slice(pages.indexOf(page) + 1).find((other) => !this.isOptional(other));
+    return target
+      ? { href: `#${target.id}`, title: formatPageTitle(target), label: "Next" }
+      : this.#linkToDocument(1, "Next");
+  }
+
+  #linkToDocument(step: -1 | 1, label: PagerLink["label"]): PagerLink | undefined {
     const [name, title = ""] = this.#findDocument(step) ?? [];
     if (name === undefined) return undefined;
     const number = getChapterNumber(name);

@@ -74,7 +74,7 @@ export function PathOffer({ course }: { course: readonly CourseChapter[] }) {
           </span>
         </label>
       ))}
-      <small>Plus puzzles, openings and recaps. Allow more if you are new to this.</small>
+      <small>Puzzles, openings and recaps take extra time. You can switch later.</small>
     </div>
   );
 }

@@ -1,7 +1,7 @@
 import type { MarkdownIt, Token } from "markdown-it";
 import { findPredictions, getChoiceLetter, type PredictBox } from "../text/predictions.ts";
 import { RawHtml } from "./html.ts";
-import { createBlock, createText } from "./tokens.ts";
+import { createBlock, createText, readPlainText } from "./tokens.ts";
 
 /**
  * Adds a markdown-it rule that renders each Predict box with its choices, or with a text field if it has none. The
@@ -25,7 +25,8 @@ export function renderPredictBoxes(md: MarkdownIt): void {
         choice,
       ]);
       const searchable = [createText("Predict"), ...question, ...choices];
-      const block = createBlock(renderBox(render(question), box, render), { searchable });
+      const prediction = { question: readPlainText(question[1]), answer: box.answer };
+      const block = createBlock(renderBox(render(question), box, render), { searchable, prediction });
       state.tokens.splice(box.open, box.close + 1 - box.open, block);
     }
   });

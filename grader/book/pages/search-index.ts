@@ -13,6 +13,8 @@ export interface SearchEntry {
   readonly title: string;
   /** The title of the fold, if it is one. */
   readonly fold?: string;
+  /** For the answer to a Predict box, the question. Only a reader who has answered that may find it. */
+  readonly question?: string;
   /** The prose, the captions of the live figures, and the code blocks and tables. */
   readonly text: string;
   readonly figures: string;
@@ -23,7 +25,7 @@ export interface SearchEntry {
 
 /** Lists a page's entries in the search index. A section that the short course words differently has one for each wording. */
 export function listSearchEntries(name: string, page: ParsedPage): SearchEntry[] {
-  const tokens = page.tokens.flatMap((token) => getNotes(token).searchable ?? token);
+  const tokens = page.tokens.flatMap((token) => [token, ...(getNotes(token).searchable ?? [])]);
   const [full = [], short = []] = (["full", "short"] as const).map((wording) =>
     listEntries(name, page.title, selectWording(tokens, wording)),
   );
@@ -59,7 +61,10 @@ function listEntries(name: string, chapter: string, all: readonly Token[]): Sear
     }
     // Its own entry links to a folded passage, which opens it.
     const folded = [...folds].map(([foldId, { fold, body }]) => ({ ...createEntry(foldId, body), fold }));
-    return [createEntry(id, shown), ...folded];
+    const answers = tokens
+      .flatMap((token) => getNotes(token).prediction ?? [])
+      .map(({ question, answer }) => ({ ...createEntry(id, answer), fold: "Answer", question }));
+    return [createEntry(id, shown), ...folded, ...answers];
   });
 }
 

@@ -15,6 +15,8 @@ export interface TokenNotes {
   readonly figure?: "road" | "database-map";
   /** On a block of HTML, what a search can find in it. */
   readonly searchable?: readonly Token[];
+  /** On a Predict box, its question, and the answer that a search finds once the reader has revealed it. */
+  readonly prediction?: { readonly question: string; readonly answer: readonly Token[] };
 }
 
 /** Returns the notes on a token. */

@@ -11,11 +11,12 @@ import type { PuzzlePosition } from "#puzzles/play-compiled.ts";
 import { isCheckable, type Puzzle } from "#puzzles/puzzle.ts";
 import { PuzzleGame } from "#puzzles/puzzle-game.ts";
 import { hasOurCode } from "../client/local-api.ts";
+import { findWayOn } from "../client/path-pages.ts";
 import { findNextPuzzle, readPuzzleProgress } from "../client/puzzle-progress.ts";
 import { RetryNotice } from "../client/retry-notice.tsx";
 import type { Figure } from "../figures/frame.tsx";
 import { OurRepair } from "./our-repair.tsx";
-import { useReveal } from "./use-reveal.ts";
+import { keepFocusClear, useReveal } from "./use-reveal.ts";
 import "../figures/puzzle.css";
 import { readProgress, updateProgress } from "../client/progress-store.ts";
 import { CodePane } from "./code-pane.tsx";
@@ -135,7 +136,7 @@ function PuzzleCard(props: PuzzleCardProps) {
   const gauge = isDefending ? (
     <Gauge label="Moves" value={String(moves.length)} />
   ) : (
-    <Gauge label={`${pluralize(moves.length, "move")}, par`} value={String(model.par)} />
+    <Gauge label={`${pluralize(moves.length, "move")} · can be won in`} value={String(model.par)} />
   );
   return (
     <Card
@@ -145,7 +146,10 @@ function PuzzleCard(props: PuzzleCardProps) {
       footer={<Controls {...props} model={model} />}
       cardRef={ref}
     >
-      <div class="puzzle-body">
+      <p class="puzzle-story">
+        {[...original.matchAll(/\/\*\* (.*) \*\/\nexport class/g)].map(([, sentence]) => `${sentence} `)}
+      </p>
+      <div class="puzzle-body" onFocusIn={keepFocusClear}>
         {model.showsOurs && <OurRepair {...props} />}
         <div hidden={model.showsOurs} class={game.isMoving ? "puzzle-play is-moving" : "puzzle-play"}>
           <Stage
@@ -200,9 +204,9 @@ function Controls(props: PartProps) {
         </>
       )}
       {isDefending ? <RepairControls {...props} /> : !isWon && <AttackControls {...props} />}
-      {model.canSwitch && (isDefending || !isWon) && (
+      {model.canSwitch && (
         <button type="button" onClick={model.switchSides}>
-          {isDefending ? "Switch back" : "Switch sides"}
+          {isDefending ? "Switch back" : isWon ? "Switch sides, and repair it" : "Switch sides"}
         </button>
       )}
     </>
@@ -318,33 +322,20 @@ function isStuck({ actors, actions, interruptions }: StageView): boolean {
   return !canAct && actions.length === 0 && interruptions.length === 0;
 }
 
-/** Finds where the reader's path goes after a puzzle. The page's own links already follow that path. */
-function findOnwardLink(
-  puzzle: Element | null,
-): { readonly href: string; readonly text: string } | undefined {
-  const page = puzzle?.closest(".page");
-  const link =
-    document.querySelector<HTMLAnchorElement>("#begin") ??
-    page?.querySelector<HTMLAnchorElement>(".way-back, .pager .forward");
-  if (!link) return undefined;
-  return {
-    href: link.href,
-    text: link.matches(".forward")
-      ? `${link.firstChild?.textContent}: ${link.lastChild?.textContent}`
-      : link.text,
-  };
-}
-
-function Victory({ slug, figure, puzzle, model, card }: PartProps & { readonly card: Element | null }) {
-  const { par, canSwitch, switchSides } = model;
+function Victory({ figure, puzzle, model, card }: PartProps & { readonly card: Element | null }) {
+  const { par, canSwitch } = model;
   const { harm, moves } = model.game.position;
   const count = moves.length;
   const score =
-    count > par ? `, and it can be done in ${par}` : count === par ? ", which is par" : ", and beat par";
+    count > par
+      ? `, and it can be done in ${par}`
+      : count === par
+        ? ", the fewest possible"
+        : ", fewer than we did";
   const isOnCover = document.querySelector("main.cover") !== null;
   const next = findNextPuzzle(figure);
   const ref = useReveal();
-  const onward = findOnwardLink(card);
+  const onward = findWayOn(card);
   return (
     <div class="puzzle-victory" ref={ref}>
       <p class="puzzle-anomaly">
@@ -366,20 +357,10 @@ function Victory({ slug, figure, puzzle, model, card }: PartProps & { readonly c
             {onward.text}
           </a>
         )}
-        {canSwitch && (
-          <button type="button" onClick={switchSides}>
-            Switch sides, and repair it
-          </button>
-        )}
-        {next && (
+        {!isOnCover && next && (
           <a href={next.href} title={next.title}>
-            Next puzzle
+            Another puzzle, from chapter {next.id.slice(0, 2)}
           </a>
-        )}
-        {isOnCover ? (
-          <a href={`./${slug}.html`}>Start chapter {slug.slice(0, 2)}</a>
-        ) : (
-          <a href="./puzzles.html">All puzzles</a>
         )}
       </p>
     </div>

@@ -43,7 +43,7 @@ async function beatAcceptedRepair(page: Page, original: string): Promise<void> {
     await page.locator(".gauge", { hasText: String(i + 1) }).waitFor();
   }
   await page.locator(".puzzle-verdict.is-bad", { hasText: "You found this attack yourself" }).waitFor();
-  await expect.poll(readProgress).toContain('"isRepaired":false');
+  await expect.poll(readProgress).toContain('"attack"');
   await page.locator(".cm-content").focus();
   await checkCode(page, `${text}// Again.`, /network wins.*It takes/);
 }
@@ -63,7 +63,7 @@ async function winOnPhone(page: Page, url: string): Promise<void> {
     await expect.poll(() => page.locator(selector).evaluate(isUncovered)).toBe(true);
 }
 
-/** Opens puzzles as "Next puzzle" does, and checks that nothing has to be scrolled to. */
+/** Opens puzzles by their links, and checks that nothing has to be scrolled to. */
 async function openPuzzles(page: Page, urls: readonly string[]): Promise<void> {
   for (const url of urls) {
     await page.goto(url);
@@ -112,11 +112,12 @@ test.skipIf(missingBrowserReason !== undefined)(
       await activate(page, getButton(move));
       await page.locator(".gauge", { hasText: `${i + 1} move` }).waitFor();
     }
-    await page.getByText("You did it in 3 moves, which is par").waitFor();
+    await page.getByText("You did it in 3 moves, the fewest possible").waitFor();
     expect(listTools()).toEqual([]);
     expect(book.served.length, book.served.join("\n")).toBeLessThanOrEqual(50);
-    const next = await page.getByRole("link", { name: "Next puzzle" }).getAttribute("href");
-    const chapter = await page.getByRole("link", { name: "Start chapter 01" }).getAttribute("href");
+    await expect
+      .poll(() => page.locator(".hero .puzzle-victory :is(a, button)").allInnerTexts())
+      .toEqual(["Write your first server"]);
 
     await activate(page, getButton(/^Switch sides/));
     await page.locator(".cm-content:focus").waitFor();
@@ -142,12 +143,11 @@ test.skipIf(missingBrowserReason !== undefined)(
     await page.getByText(/You have won 1 of \d+, and repaired 1/).waitFor();
     const rows = page.locator("[data-puzzle]");
     await expect.poll(() => rows.first().getAttribute("data-points")).toBe("3 moves, repaired");
-    await expect.poll(() => rows.nth(1).getAttribute("href")).toBe(next);
 
     const urls = await rows.evaluateAll((links) => links.map((link) => (link as HTMLAnchorElement).href));
     await openPuzzles(page, inject("tier") === "full" ? urls : urls.slice(1, 2));
 
-    await page.goto(book.base + chapter);
+    await page.goto(`${book.base}01-first-node.html`);
     await page
       .locator('#contents [data-state="full"][data-points="3 moves, repaired"]')
       .dispatchEvent("click");
@@ -156,6 +156,8 @@ test.skipIf(missingBrowserReason !== undefined)(
     await ownLine.waitFor();
     await getButton("Reset the code").click();
     await ownLine.waitFor({ state: "detached" });
+    await getButton("Check my repair").click();
+    await page.locator(".puzzle-verdict", { hasText: "network wins" }).waitFor();
     await getButton("Undo the reset").click();
     await ownLine.waitFor();
 
@@ -167,10 +169,16 @@ test.skipIf(missingBrowserReason !== undefined)(
     const otherLine = page.locator(".cm-line", { hasText: "// From another tab." });
     await otherLine.waitFor();
     await otherTab.close();
-    await page.getByRole("textbox", { name: "Your repair" }).press("ControlOrMeta+z");
-    await otherLine.waitFor({ state: "detached" });
-    await getButton("Other version").click();
-    await otherLine.waitFor();
+    await page.getByRole("textbox", { name: "Your repair" }).press("ControlOrMeta+End");
+    await page.keyboard.insertText("// Typed here.");
+    for (let i = 0; i < 2; i++) await page.keyboard.press("ControlOrMeta+z");
+    await page.locator(".cm-line", { hasText: "// Typed here." }).waitFor({ state: "detached" });
+    expect(
+      await page.evaluate('localStorage["/course/#progress/repairs/01/one-seat-two-charges"]'),
+    ).toContain("// From another tab.");
+    // The check of the reset code, which the network won, hasn't taken the repair away.
+    await page.goto(`${book.base}puzzles.html`);
+    await page.getByText(/You have won 1 of \d+, and repaired 1/).waitFor();
     await askForOurRepair(page, book.base);
     await winOnPhone(page, book.base);
     expect(errors).toEqual([]);

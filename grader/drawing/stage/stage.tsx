@@ -252,12 +252,14 @@ function ActorDrawing({ actor, rows, width }: ActorDrawingProps) {
   const height = Math.max(136, size.memory + size.disk + 2 * getLidRadius(size) + 30);
   const face = fitFace(actor.face, isPerson ? width : size.width - 4);
   const memory = face.memory ?? [];
+  // A person stands on their chips, or else level with the servers.
+  const chipsTop = height - 4 - memory.length * rowHeight;
   return (
     <Drawing width={width} height={height} label={describeActor(actor)}>
       {isPerson ? (
         <>
-          <Person name={id} x={width / 2} y={height - 106} />
-          <ChipRows rows={memory} x={width / 2} y={height - 60 + (memory.length * rowHeight) / 2} />
+          <Person name={id} x={width / 2} y={chipsTop - 46} />
+          <ChipRows rows={memory} x={width / 2} y={chipsTop + (memory.length * rowHeight) / 2} />
         </>
       ) : (
         <Server

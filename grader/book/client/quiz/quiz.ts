@@ -3,8 +3,10 @@ import { chooseQuestions, countAnswers, formatDay, omitSkippedParts } from "#qui
 import { markChoices } from "../answer-choices.ts";
 import { isQuizzed } from "../course-path.ts";
 import { fetchJson } from "../loading.ts";
+import { findWayOn } from "../path-pages.ts";
 import { readPartState } from "../progress.ts";
 import { readProgress, updateProgress } from "../progress-store.ts";
+import { focusText } from "../reading/reading-place.ts";
 import { readStoredJson, removeStored, writeStored } from "../storage.ts";
 
 /** Shows each chapter's quiz score in the table of contents. */
@@ -69,7 +71,11 @@ export async function startQuiz(element: HTMLElement): Promise<void> {
       round = remaining;
       asked = 0;
       rightCount = 0;
-      if (remaining.length > 0) box.append(createNextButton("Another round", box, next));
+      const { href, text } = findWayOn(element) ?? {};
+      if (href)
+        box.append(Object.assign(document.createElement("a"), { className: "button", href, text }), " ");
+      if (remaining.length > 0)
+        box.append(Object.assign(createNextButton("Another round", box, next), { className: "" }));
       return;
     }
     const onAnswer = (isRight: boolean) => {
@@ -119,7 +125,8 @@ function showQuestion(
         renderExplanation(question),
         nextButton,
       );
-      nextButton.focus({ preventScroll: true });
+      // The next button may be out of sight, where Space would press it instead of scrolling to the explanation.
+      focusText(verdict);
       verdict.scrollIntoView({ block: "center" });
       onAnswer(isRight);
     });

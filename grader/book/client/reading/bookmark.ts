@@ -8,7 +8,7 @@ import {
   type ReadingPlace,
   updateHistoryState,
 } from "./reading-place.ts";
-import { isLookingUp, objectivesId } from "./reading-progress.ts";
+import { hasReadFirstPage, isLookingUp, objectivesId } from "./reading-progress.ts";
 
 /** What Continue offers. */
 export interface BookmarkTarget {
@@ -61,7 +61,8 @@ function listTargetBlocks({ url, isOneStep }: BookmarkTarget): readonly Element[
   if (!url.includes("#")) {
     const pages = [...document.querySelectorAll(".page")];
     const last = pages.findIndex((each) => each.querySelector(`#${objectivesId}`));
-    return pages.slice(0, Math.max(last, 0) + 1);
+    // A glance ahead must not move the bookmark past a first page that is still unread.
+    return pages.slice(0, hasReadFirstPage(url.replace(/^\.\/|\.html$/g, "")) ? Math.max(last, 0) + 1 : 1);
   }
   if (!isOneStep && !document.body.matches(".writing")) return [page];
   return listPassages(page).find(({ blocks }) => blocks.some((block) => block.contains(start)))?.blocks ?? [];

@@ -22,6 +22,47 @@ async function lookAtEnd(page: Page, ms: number): Promise<void> {
   await page.clock.runFor(ms);
 }
 
+async function readFirstPage(page: Page): Promise<void> {
+  await page
+    .getByRole("heading", { name: "In this chapter" })
+    .evaluate((end) => end.scrollIntoView({ block: "end" }));
+  await page.clock.runFor(60_000);
+}
+
+describeBook("a new reader", () => {
+  test("who has read half of the opening continues there, and then with the reading before the first part", async () => {
+    const page = await openPage("index.html");
+    await expectOffer(page, /Write your first server/);
+    await page.goto(`${book.base}01-first-node.html`);
+    await page.evaluate("document.fonts.ready.then(() => scrollTo(0, 600))");
+    await page.waitForFunction('localStorage["/course/#bookmark"]');
+    await page.goto(book.base);
+    await expectOffer(page, /^Continue with chapter 01$/);
+    await page.locator("#begin").click();
+    await expect.poll(() => page.evaluate<number>("scrollY")).toBeGreaterThan(400);
+    await page.goto(book.base);
+    await page.getByRole("button", { name: "Skip this reading" }).click();
+    await expectOffer(page, /Nodes and messages/);
+  });
+
+  test("has read an opening only after time on its first page and on its objectives", async () => {
+    const page = await openPage("index.html");
+    await page.clock.pauseAt(Date.now() + 3_600_000);
+    const visit = async (hash: string, read: () => Promise<void>, offer: RegExp) => {
+      await page.goto(`${book.base}01-first-node.html${hash}`);
+      await read();
+      await page.goto(book.base);
+      await expectOffer(page, offer);
+    };
+    await visit("", () => readFirstPage(page), /^Continue with chapter 01$/);
+    await visit("#what-youll-build", () => lookAtEnd(page, 3000), /^Continue with chapter 01$/);
+    await visit("#what-youll-build", () => lookAtEnd(page, 60_000), /Nodes and messages/);
+    await page.evaluate("localStorage.clear()");
+    await visit("#nodes-and-messages", () => lookAtEnd(page, 60_000), /^Continue with chapter 01$/);
+    await visit("#what-youll-build", () => lookAtEnd(page, 60_000), /^Continue with chapter 01$/);
+  });
+});
+
 describeBook("a returning reader", () => {
   test("is offered the same reading after looking ahead, until they read or skip it", async () => {
     const page = await openAfterFirstChapter("01.4");
@@ -37,7 +78,7 @@ describeBook("a returning reader", () => {
     await expectOffer(page, protocol);
     await page.locator("#begin").click();
     await page.waitForURL(/the-whole-protocol/);
-    await lookAtEnd(page, 3000);
+    await lookAtEnd(page, 60_000);
     await page.goto(book.base);
     for (const reading of [/System models/, /Run it for real/, /chapter 01: Recap/]) {
       await expectOffer(page, reading);
@@ -68,6 +109,9 @@ describeBook("a returning reader", () => {
       await page.getByRole("button", { name: "Skip this reading" }).click();
     }
     await expectOffer(page, /chapter 02$/);
+    await page.clock.install();
+    await page.goto(`${book.base}02-why-distribute.html`);
+    await readFirstPage(page);
     await page.goto(`${book.base}02-why-distribute.html#puzzle-a-crowd-of-one`);
     await page.locator("#page-title", { hasText: "crowd of one" }).waitFor();
     const scrollAndRead = `dispatchEvent(new Event("scroll")), localStorage["/course/#bookmark"] ?? ""`;

@@ -4,6 +4,7 @@ import { slugifyHeading } from "#engine/course/slugify-heading.ts";
 import { buildPath } from "../course-path.ts";
 import { onPageTurn } from "../paging.ts";
 import { readProgress, updateProgress } from "../progress-store.ts";
+import { readStoredJson, writeStored } from "../storage.ts";
 import { updateHistoryState } from "./reading-place.ts";
 
 /** The heading of the section with which a chapter's opening ends. */
@@ -21,6 +22,16 @@ export const hasRead = (reading: PathReading) => getReadingId(reading) in readPr
 
 /** The record has a skip among the sections, under another chapter's name so that it isn't counted as read. */
 const getSkipId = (reading: PathReading) => getReadingId(reading).replace("/", "-skipped/");
+
+/** Like a skip, a chapter's first page isn't one of its sections. */
+const getFirstPageId = (chapter: string) => `${chapter}-opening/first-page`;
+
+/** Returns whether the reader has read the page with which a chapter starts. */
+export const hasReadFirstPage = (chapter: string) => getFirstPageId(chapter) in readProgress().reading;
+
+/** Returns whether the reader has read or skipped anything, or has answered a Predict box. */
+export const hasBegunReading = () =>
+  Object.keys({ ...readProgress().reading, ...readProgress().predictions }).length > 0;
 
 /** Returns whether a reading is still to do, as it is until the reader has read it or has chosen to skip it. */
 export const isDue = (reading: PathReading) =>
@@ -42,7 +53,7 @@ export function hasReadCore(path: AnyLearningPath, number: string): boolean {
 const tickMs = 500;
 /** A section's end must stay visible this long to count as read, so that scrolling past it doesn't. */
 const minVisibleMs = 1000;
-/** Anywhere but at the reader's place on the path, a section must also be in sight for as long as skimming it takes. */
+/** A section must also be in sight for as long as skimming it takes. */
 const skim = { msPerWord: 50, minMs: 10_000 };
 
 /** Notes that the reader is only looking something up, which counts for nothing until they follow a link or go back. */
@@ -51,30 +62,54 @@ export const noteLookup = () => updateHistoryState({ isLookup: true });
 /** Returns whether the reader came here by searching. */
 export const isLookingUp = (): boolean => history.state?.isLookup === true;
 
+/** Holds the time spent so far on the sections that Continue offers, by ID, so that a break doesn't lose it. */
+const timesKey = "reading-times";
+
 /** Marks each section of the chapter as read when the reader reaches its end. `isOffered` tells whether Continue leads to one. */
 export function trackReading(chapter: string, isOffered: (id: string) => boolean): void {
   const headings = [...document.querySelectorAll("article > h2[id]")];
-  const sections = headings.map((heading) => ({ heading, shownMs: 0, endShownMs: 0 }));
+  const openingId = getReadingId({ chapter });
+  const starts = [
+    { id: getFirstPageId(chapter), start: document.querySelector("article > *") as Element },
+    ...headings.map((start) => ({ id: `${chapter}/${start.id}`, start })),
+  ];
+  const times = readStoredJson<{ readonly [id: string]: number }>(timesKey) ?? {};
+  const sections = starts.map((each) => ({
+    ...each,
+    shownMs: times[each.id] ?? 0,
+    endShownMs: 0,
+    isRead: false,
+  }));
+  const isDueNow = (id: string) => isOffered(id === getFirstPageId(chapter) ? openingId : id);
   onPageTurn(() => {
-    // Several glances don't add up to a reading.
-    for (const section of sections) if (section.heading.closest("[hidden]")) section.shownMs = 0;
+    // Several glances at something else don't add up to a reading.
+    for (const section of sections)
+      if (section.start.closest(".page[hidden]") && !isDueNow(section.id)) section.shownMs = 0;
   });
   setInterval(() => {
     if (document.hidden || isLookingUp()) return;
-    for (const section of sections) {
-      const { heading } = section;
-      const id = `${chapter}/${heading.id}`;
-      if (id in readProgress().reading || heading.closest("[hidden]")) continue;
-      const blocks = listSectionBlocks(heading);
-      if (blocks.some(isInSight)) section.shownMs += tickMs;
+    for (const section of sections.filter(({ id }) => !(id in readProgress().reading))) {
+      const { id, start } = section;
+      const blocks = start.closest(".page[hidden]") ? [] : listSectionBlocks(start);
+      if (blocks.some(isInSight)) {
+        section.shownMs += tickMs;
+        const due = sections.filter((each) => isDueNow(each.id)).map((each) => [each.id, each.shownMs]);
+        if (isDueNow(id)) writeStored(timesKey, Object.fromEntries(due));
+      }
       section.endShownMs = isInSight(findSectionEnd(blocks)) ? section.endShownMs + tickMs : 0;
-      if (section.endShownMs <= minVisibleMs) continue;
-      const prose = blocks.filter((block) => !block.matches("figure")).map((block) => block.textContent);
-      const skimMs = Math.max(skim.minMs, skim.msPerWord * prose.join(" ").split(/\s+/).length);
-      if (isOffered(id) || section.shownMs >= skimMs)
+      section.isRead ||= section.endShownMs > minVisibleMs && section.shownMs >= estimateSkimMs(blocks);
+      // The objectives stand for the whole opening.
+      if (section.isRead && (id !== openingId || hasReadFirstPage(chapter)))
         updateProgress({ type: "section-read", id, sectionCount: headings.length });
     }
   }, tickMs);
+}
+
+function estimateSkimMs(blocks: readonly Element[]): number {
+  const prose = blocks
+    .filter((block) => !block.matches("figure, .link-list"))
+    .map((block) => block.textContent);
+  return Math.max(skim.minMs, skim.msPerWord * prose.join(" ").split(/\s+/).length);
 }
 
 function isInSight(block: Element | undefined): boolean {
@@ -91,7 +126,7 @@ function listSectionBlocks(heading: Element): Element[] {
   const blocks = [heading];
   for (
     let next = heading.nextElementSibling;
-    next && !next.matches("h2, .quiz");
+    next && !next.matches("h2, .quiz, .opening ~ h3:has(+ .page-list)");
     next = next.nextElementSibling
   )
     if (isInWording(next)) blocks.push(next);

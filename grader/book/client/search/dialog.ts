@@ -1,6 +1,7 @@
 /* Runs the search dialog. The focus stays in its input, and the arrows move the selection. */
 import { fetchJson, loadOrOfferRetry } from "../loading.ts";
 import { openHash } from "../paging.ts";
+import { readProgress } from "../progress-store.ts";
 import { noteLookup } from "../reading/reading-progress.ts";
 import { readStored, writeBounded } from "../storage.ts";
 import { showFoundWords } from "./marks.ts";
@@ -75,7 +76,8 @@ function createItem({ entry, marks, excerpt, quote }: SearchResult, position: nu
 function showResults(): void {
   if (!search) return;
   const wording = document.documentElement.hasAttribute("data-short-course") ? "short" : "full";
-  list.replaceChildren(...search(input.value, wording).map(createItem));
+  const answered = Object.keys(readProgress().predictions).map((id) => id.slice(id.indexOf("/") + 1));
+  list.replaceChildren(...search(input.value, wording, answered).map(createItem));
   select(list.querySelector("a"));
   status.textContent = input.value.trim() !== "" && list.childElementCount === 0 ? "Nothing matches." : "";
 }

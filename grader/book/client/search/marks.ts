@@ -5,7 +5,7 @@ import { findPhrases, locateWords, splitWords, type TextSpan } from "./words.ts"
 
 /** These parts of a page aren't in the index, and some of them belong to Preact. */
 const unsearched =
-  "[data-live] > :not(figcaption), [data-trace], svg, .margin-notes, .quiz, .pager, .explanation, .step-indicator";
+  "[data-live] > :not(figcaption), [data-trace], svg, .margin-notes, .quiz, .pager, .step-indicator";
 
 /** Lists the text nodes of a section or a fold, with their positions in its text. A space separates its blocks. */
 function readSection(target: HTMLElement) {

@@ -19,7 +19,7 @@ const maxResults = 12;
 const excerptWords = 26;
 const quoteWords = 12;
 
-/** Indexes the entries, and returns a function that searches them in one of the book's two wordings. */
+/** Indexes the entries, and returns a function that searches them in one of the book's two wordings, given the Predict questions that have been answered. */
 export function createSearch(entries: readonly SearchEntry[]) {
   const index = new MiniSearch({
     fields: [...fields],
@@ -39,12 +39,19 @@ export function createSearch(entries: readonly SearchEntry[]) {
     (plainTexts[id] ??= fields
       .map((field) => ` ${splitWords(searched[id]?.[field] ?? "").join(" ")} `)
       .join("|"));
-  return (query: string, wording: SearchEntry["wording"]): SearchResult[] => {
+  return (
+    query: string,
+    wording: SearchEntry["wording"],
+    answered: readonly string[] = [],
+  ): SearchResult[] => {
+    const known = new Set(answered.map((question) => splitWords(question).join()));
+    const isVisible = ({ question, wording: only = wording }: SearchEntry) =>
+      only === wording && (question === undefined || known.has(splitWords(question).join()));
     const words = splitWords(query);
     // The reader may not have finished the last word.
     const patterns = [" ", "\\S* "].map((end) => new RegExp(` ${words.join(" ")}${end}`));
     return index
-      .search(query, { filter: ({ id }) => (entries[id]?.wording ?? wording) === wording })
+      .search(query, { filter: ({ id }) => isVisible(entries[id] as SearchEntry) })
       .map(({ id, terms, score }) => {
         const [whole, begun] = patterns.map((pattern) => pattern.exec(readPlain(id))?.[0].trim());
         const phrase = words.length > 1 ? (whole ?? begun) : undefined;

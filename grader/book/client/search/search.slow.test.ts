@@ -44,6 +44,27 @@ async function drawPhrases(page: Page, count: number, random: Stream): Promise<s
 }
 
 describeBook("the search", () => {
+  test("finds the answer to a Predict box once the reader has revealed it, and not before", async () => {
+    const page = await openPage("01-first-node.html");
+    const phrase = "which it must retry, from a lost reply";
+    await page.keyboard.press("/");
+    await page.getByRole("searchbox").fill("retry");
+    await page.getByRole("option").first().waitFor();
+    await page.getByRole("searchbox").fill(phrase);
+    expect((await page.getByRole("option").allInnerTexts()).join()).not.toContain(phrase);
+    await page.keyboard.press("Escape");
+    await page.locator(".predict .answer-choices button").first().click();
+    await page.goto(`${book.base}guide.html`);
+    await lookUp(page, phrase);
+    await expect.poll(() => isOnScreen(page, phrase)).toBe(true);
+  });
+
+  test.each(["R + W > N", "R + W ≤ N"])("tells %s from its opposite", async (query) => {
+    const page = await openPage("guide.html");
+    await lookUp(page, query);
+    expect((await page.locator("mark.found").allInnerTexts()).join("")).toContain(query);
+  });
+
   test.each(["main", "short"])(
     "opens random phrases on screen, on the %s path",
     async (path) => {

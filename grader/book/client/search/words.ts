@@ -6,7 +6,8 @@ export interface TextSpan {
   readonly end: number;
 }
 
-const wordPattern = /[\p{L}\p{N}]+/gu;
+/** A comparison between spaces is a word too, since "R + W > N" is the opposite of "R + W ≤ N". */
+const wordPattern = /[\p{L}\p{N}]+|(?<=\s)[<>≤≥≠](?=\s)/gu;
 
 /** Splits a text into lowercase words, without punctuation. */
 export const splitWords = (text: string): string[] => text.toLowerCase().match(wordPattern) ?? [];
