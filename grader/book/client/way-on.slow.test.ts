@@ -16,7 +16,7 @@ describeBook("the way on", () => {
     "the cover, %i pixels wide, has the title once, the choice before the button, and no code",
     async (width) => {
       const page = await openPage("index.html", { viewport: { width, height: 720 } });
-      await page.locator(".is-live .puzzle").getByText("Ann's phone asks for a seat").waitFor();
+      await page.locator(".is-live .puzzle-story").getByText("Ann's phone asks for a seat").waitFor();
       expect(
         await page.getByText("The Distributed Databases Workbook").filter({ visible: true }).count(),
       ).toBe(1);

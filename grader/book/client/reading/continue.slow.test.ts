@@ -30,7 +30,7 @@ async function readFirstPage(page: Page): Promise<void> {
 }
 
 describeBook("a new reader", () => {
-  test("who has read half of the opening continues there, and then with the reading before the first part", async () => {
+  test("who has read half of the opening continues there, until they skip it", async () => {
     const page = await openPage("index.html");
     await expectOffer(page, /Write your first server/);
     await page.goto(`${book.base}01-first-node.html`);
@@ -42,10 +42,10 @@ describeBook("a new reader", () => {
     await expect.poll(() => page.evaluate<number>("scrollY")).toBeGreaterThan(400);
     await page.goto(book.base);
     await page.getByRole("button", { name: "Skip this reading" }).click();
-    await expectOffer(page, /Nodes and messages/);
+    await expectOffer(page, /^Continue with 01.1/);
   });
 
-  test("has read an opening only after time on its first page and on its objectives", async () => {
+  test("has read an opening only after time on its first page, and on its last down to the end", async () => {
     const page = await openPage("index.html");
     await page.clock.pauseAt(Date.now() + 3_600_000);
     const visit = async (hash: string, read: () => Promise<void>, offer: RegExp) => {
@@ -56,10 +56,10 @@ describeBook("a new reader", () => {
     };
     await visit("", () => readFirstPage(page), /^Continue with chapter 01$/);
     await visit("#what-youll-build", () => lookAtEnd(page, 3000), /^Continue with chapter 01$/);
-    await visit("#what-youll-build", () => lookAtEnd(page, 60_000), /Nodes and messages/);
+    await visit("#what-youll-build", () => page.clock.runFor(60_000), /^Continue with chapter 01$/);
+    await visit("#nodes-and-messages", () => lookAtEnd(page, 3000), /^Continue with 01.1/);
     await page.evaluate("localStorage.clear()");
     await visit("#nodes-and-messages", () => lookAtEnd(page, 60_000), /^Continue with chapter 01$/);
-    await visit("#what-youll-build", () => lookAtEnd(page, 60_000), /^Continue with chapter 01$/);
   });
 });
 

@@ -13,7 +13,7 @@ export const objectivesId = "what-youll-build";
 const listReadSections = (chapter: string) =>
   Object.entries(readProgress().reading).filter(([id]) => id.startsWith(`${chapter}/`));
 
-/** Returns the ID under which a reading is recorded. A chapter's opening ends with its objectives. */
+/** Returns the ID under which a reading is recorded. A chapter's opening ends with the page of its objectives. */
 export const getReadingId = ({ chapter, heading }: PathReading) =>
   `${chapter}/${heading ? slugifyHeading(heading) : objectivesId}`;
 
@@ -124,11 +124,9 @@ const isInWording = (block: Element) =>
 /** Lists the blocks of the section that starts at this heading, apart from those that the reader's path hides. */
 function listSectionBlocks(heading: Element): Element[] {
   const blocks = [heading];
-  for (
-    let next = heading.nextElementSibling;
-    next && !next.matches("h2, .quiz, .opening ~ h3:has(+ .page-list)");
-    next = next.nextElementSibling
-  )
+  // An opening includes the sections that share the page of its objectives.
+  const end = heading.id === objectivesId ? ".quiz" : "h2, .quiz, .opening ~ h3:has(+ .page-list)";
+  for (let next = heading.nextElementSibling; next && !next.matches(end); next = next.nextElementSibling)
     if (isInWording(next)) blocks.push(next);
   return blocks;
 }

@@ -54,8 +54,8 @@ export function createSearch(entries: readonly SearchEntry[]) {
       .search(query, { filter: ({ id }) => isVisible(entries[id] as SearchEntry) })
       .map(({ id, terms, score }) => {
         const [whole, begun] = patterns.map((pattern) => pattern.exec(readPlain(id))?.[0].trim());
-        const phrase = words.length > 1 ? (whole ?? begun) : undefined;
-        const rank = phrase === undefined ? 0 : whole ? 2 : 1;
+        const phrase = words.length > 1 ? (whole ?? begun ?? findReordered(readPlain(id), words)) : undefined;
+        const rank = phrase === undefined ? 0 : whole ? 3 : begun ? 2 : 1;
         return { id, marks: phrase ? [phrase] : terms, rank, score: begun ? 4 * score : score };
       })
       .sort((a, b) => b.rank - a.rank || b.score - a.score)
@@ -66,6 +66,12 @@ export function createSearch(entries: readonly SearchEntry[]) {
         ...chooseExcerpt(searched[id] as SearchEntry, marks, words.length),
       }));
   };
+}
+
+/** Finds a run of exactly these words in another order, such as "w r > n" for "R + W > N". */
+function findReordered(plainText: string, words: readonly string[]): string | undefined {
+  const runs = plainText.match(new RegExp(`( (${words.join("|")})){${words.length}}(?= )`, "g")) ?? [];
+  return runs.find((run) => words.every((word) => `${run} `.includes(` ${word} `)))?.trim();
 }
 
 /** Quotes the sentence that has the most of the marks. If that is the title, the section's start is quoted instead. */

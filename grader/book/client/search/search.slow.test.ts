@@ -59,10 +59,13 @@ describeBook("the search", () => {
     await expect.poll(() => isOnScreen(page, phrase)).toBe(true);
   });
 
-  test.each(["R + W > N", "R + W ≤ N"])("tells %s from its opposite", async (query) => {
+  test.each([
+    ["R + W > N", "W + R > N"],
+    ["R + W ≤ N", "R + W ≤ N"],
+  ])("finds %s as the book writes it, and not its opposite", async (query, written) => {
     const page = await openPage("guide.html");
     await lookUp(page, query);
-    expect((await page.locator("mark.found").allInnerTexts()).join("")).toContain(query);
+    expect((await page.locator("mark.found").allInnerTexts()).join("")).toContain(written);
   });
 
   test.each(["main", "short"])(
