@@ -37,7 +37,7 @@ beforeAll(async () => {
 });
 afterAll(() => server?.close());
 
-test("the built book contains no identifier that appears only in the solutions", () => {
+test("the built scripts contain no long identifier that appears only in the solutions", () => {
   const findLongWords = (text: string) => text.match(/[A-Za-z]\w{9,}/g) ?? [];
   const readSources = (folder: string) =>
     listFiles(root, folder)
@@ -242,7 +242,7 @@ describeInBrowser("the book in a browser", () => {
     await closePage(page);
   });
 
-  test("defines a term at its first mention", async () => {
+  test("shows a card over a glossary term, until Escape", async () => {
     const page = await open("05-partitioning.html#051-hash-partitioning");
     const term = page.locator(".page:not([hidden]) a.term").first();
     await term.hover();
@@ -415,7 +415,7 @@ describeInBrowser("the book in a browser", () => {
     await closePage(page);
   });
 
-  test("can be used with only the keyboard", async () => {
+  test("the keyboard leads from the cover into the editor and out of it, and a dragged divider stays put", async () => {
     const page = await open("index.html");
     const focused = () => page.evaluate("document.activeElement.textContent.trim()") as Promise<string>;
     await page.keyboard.press("Tab");

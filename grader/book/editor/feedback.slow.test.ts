@@ -60,6 +60,8 @@ describeBook("the editor's feedback", () => {
     await grade("20.2");
     await getButton("See the details").click();
     await page.getByRole("heading", { name: "Flaw not reached" }).waitFor();
+    expect(await page.locator("#workspace :is(.run-debugger, .player, .take-over)").count()).toBe(0);
+    expect(await getButton("See the run").count()).toBe(0);
   });
 
   test("the current step is reported first, and grading can be stopped", async () => {
@@ -141,7 +143,7 @@ describeBook("the editor's feedback", () => {
     await expect.poll(countTicks).toBe(3);
   });
 
-  test("an edit or a reset takes away every tick and the result, also after a reload", async () => {
+  test("an edit takes away every tick, and so does a file that is gone after a reload", async () => {
     await openChapter("01-first-node");
     await page.evaluate(buildProgressScript({ "01.1": 0 }));
     await grade("01.1");
@@ -401,7 +403,7 @@ describeBook("the editor's feedback", () => {
     },
   );
 
-  test("the first lesson's directions fit the screen beside them", async () => {
+  test("the first lesson's directions match what the run shows", async () => {
     const server = readSolution("01-first-node/server.ts").replace("ctx.disk.sync();", "");
     await openChapter("01-first-node", { "server.ts": server });
     await grade("01.1");

@@ -407,6 +407,10 @@ describeInBrowser("the figures in a browser", () => {
     await expect
       .poll(() => container.getByRole("status").getByRole("link").getAttribute("href"))
       .toMatch(/^#15\d-/);
+    const next = container.getByRole("button", { name: "Next question" });
+    // The explanation comes first, with its own links and controls.
+    for (let i = 0; i < 30 && !(await next.evaluate((button) => button.matches(":focus"))); i++)
+      await page.keyboard.press("Tab");
     await page.keyboard.press("Enter");
     await container.locator("li > button:not([aria-disabled])").first().waitFor();
     await closePage();

@@ -1,6 +1,6 @@
 /* Arranges the editor for a step, without changing its text: later rules are folded, and the step's own are in sight. */
 import { codeFolding, foldEffect, foldKeymap, unfoldAll } from "@codemirror/language";
-import { type Extension, type Range, StateEffect, StateField } from "@codemirror/state";
+import { type Extension, type Line, type Range, StateEffect, StateField, type Text } from "@codemirror/state";
 import {
   Decoration,
   type DecorationSet,
@@ -74,6 +74,15 @@ export function foldRules(view: EditorView, rules: readonly StepRule[]): void {
   view.dispatch({ effects: [setRuleMarks.of(Decoration.none), ...folds.map((fold) => foldEffect.of(fold))] });
 }
 
+/** Returns a position on the last line that must be in sight. A function that is written goes on below the cursor. */
+function findLastWanted(doc: Text, { number, text }: Line): number {
+  const last = Math.min(doc.lines, number + (text.includes("todo(") ? 1 : 10));
+  const closing = new RegExp(`^\\s{0,${text.search(/\S|$/)}}\\}`);
+  let end = Math.min(last, number + 1);
+  while (end < last && !closing.test(doc.line(end).text)) end++;
+  return doc.line(end).from;
+}
+
 /** Scrolls to a whole line from which the nearest of these rules and the cursor are both in sight, or else quotes the rules. */
 export async function showStepStart(view: EditorView, rules: readonly StepRule[]): Promise<void> {
   const { doc, selection } = view.state;
@@ -91,9 +100,8 @@ export async function showStepStart(view: EditorView, rules: readonly StepRule[]
     return view.state.doc === doc && view.state.selection.eq(selection);
   };
   if (!(await measure())) return;
-  // A function that is written goes on below the cursor, so some of it must show.
-  const below = (line.text.includes("todo(") ? 1 : 4) * view.defaultLineHeight;
-  const findHighestTop = () => view.lineBlockAt(line.from).bottom + below - view.scrollDOM.clientHeight;
+  const findHighestTop = () =>
+    view.lineBlockAt(findLastWanted(doc, line)).bottom - view.scrollDOM.clientHeight;
   const isInReach = (position: number) => view.lineBlockAt(position).top >= findHighestTop();
   const commentStart = Math.max(0, text.lastIndexOf("/**", line.from));
   const above = places.filter(({ from }) => from < line.from);

@@ -29,6 +29,9 @@ export const undoneTypingReason = "before you undid your typing";
 /** These backups are the most numerous, and hold what the reader has moved on from. */
 const isExpendable = (reason = "") => reason === undoneTypingReason || reason.startsWith("passed ");
 
+/** Returns what a backup has passed, as in "passed step 3 of 04.2", if anything. */
+export const findPass = ({ reason, passed }: FileBackup) => (reason.startsWith("passed ") ? reason : passed);
+
 const listKeys = (slug: string, file: string) => {
   const prefix = `backup/${slug}/${file}/`;
   // An imported folder could have the same name as the file.
@@ -62,10 +65,16 @@ export function addBackup(slug: string, file: string, text: string, reason: stri
   const duplicates = keys.filter((key) => readStoredJson<FileBackup>(key)?.text === text);
   const isStored = duplicates.some((key) => !isUnstored(key));
   if (isStored && isExpendable(reason)) return true;
+  const passed = listBackups(slug, file).flatMap((each) => (each.text === text && findPass(each)) || [])[0];
   makeRoom();
   const time = Math.max(Date.now(), getTime(keys.at(-1) ?? "") + 1);
   // Each backup has its own key, so that tabs can't overwrite each other's.
-  const isAdded = writeStored(`backup/${slug}/${file}/${time}`, { text, time, reason } satisfies FileBackup);
+  const isAdded = writeStored(`backup/${slug}/${file}/${time}`, {
+    text,
+    time,
+    reason,
+    passed,
+  } satisfies FileBackup);
   for (const key of duplicates) if (isAdded || isUnstored(key)) removeStored(key);
   return isAdded || duplicates.some((key) => readStored(key) !== undefined);
 }

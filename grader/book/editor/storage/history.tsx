@@ -2,7 +2,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { FileBackup } from "#engine/course/backups/backup-store.ts";
 import { diffFile } from "#engine/skip/step-edit.ts";
 import { EditView } from "../results/skip.tsx";
-import { undoneTypingReason } from "./backups.ts";
+import { findPass, undoneTypingReason } from "./backups.ts";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
 const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
@@ -19,11 +19,8 @@ const causes = new Map([
   ["before restoring a backup", "Before you restored another version"],
 ]);
 
-const isPass = ({ reason }: FileBackup) => reason.startsWith("passed ");
-
-function describeCause(backup: FileBackup): string {
-  const { reason } = backup;
-  if (isPass(backup)) return "Saved when you graded it";
+function describeCause({ reason }: FileBackup): string {
+  if (reason.startsWith("passed ")) return "Saved when you graded it";
   return causes.get(reason) ?? (reason.charAt(0).toUpperCase() + reason.slice(1) || "A backup");
 }
 
@@ -52,9 +49,8 @@ export function FileHistory({ workspace, file, onRestored }: HistoryProps) {
   const renderVersion = (version: FileBackup, i: number) => {
     const { text, time } = version;
     const id = identify(version);
-    const passes = new Set(
-      backups.filter((each) => each.text === text && isPass(each)).map(({ reason }) => reason),
-    );
+    const passes = backups.flatMap((each) => (each.text === text && findPass(each)) || []);
+    const pass = passes.find((each) => !each.includes("step")) ?? passes[0];
     const older = new Set((versions[i + 1]?.text ?? workspace.stub(file)).split("\n"));
     const excerpts = id === chosen ? diffFile(file, current, text) : undefined;
     return (
@@ -67,7 +63,7 @@ export function FileHistory({ workspace, file, onRestored }: HistoryProps) {
           <b>{describeCause(version)}</b>
           <small>
             {time === 0 ? "Time unknown" : timeFormat.format(time)} ·{" "}
-            {passes.size > 0 ? <b>✓ {[...passes].join(", ")}</b> : "no pass on record"}
+            {pass ? <b>✓ {pass}</b> : "no pass on record"}
             {text === current && " · same as your code now"}
           </small>
           <code>

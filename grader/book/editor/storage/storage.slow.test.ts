@@ -256,6 +256,22 @@ describeBook("the editor never loses work", () => {
       .toBe(`// theirs\n${stub}`);
   });
 
+  test("the history still says that a version passed a step once the whole part has", async () => {
+    const text = `${stub}// Passed step 1.`;
+    const entry = (reason: string, time: number) => JSON.stringify({ text, time, reason });
+    await seedStorage({
+      [`/course/#work/${slug}/server.ts`]: JSON.stringify({ text }),
+      [`/course/#passed/${slug}/server.ts/passed-01.1-step-1`]: entry("passed step 1 of 01.1", 1),
+      "/course/#version": "2",
+    });
+    const page = await openEditor();
+    await replaceCode(page, "// later");
+    await page.waitForFunction(`localStorage["/course/#work/${slug}/server.ts"].includes("later")`);
+    await page.evaluate(`localStorage.removeItem("/course/#passed/${slug}/server.ts/passed-01.1-step-1")`);
+    await restoreVersion(page, /✓ passed step 1 of 01.1/);
+    await page.waitForFunction(`localStorage["/course/#work/${slug}/server.ts"].includes("Passed step 1")`);
+  });
+
   test("a pass is announced before it is replaced, and comes back with its code", async () => {
     const page = await openEditor({ canGrade: true });
     const dialogs = answerDialogs(page);

@@ -21,6 +21,8 @@ export interface FileBackup {
   readonly reason: string;
   /** Marks code that passed, which no number of other backups displaces. */
   readonly isPass?: true;
+  /** In a browser, the reason of a backup of the same text that had passed, which may be gone by now. */
+  readonly passed?: string | undefined;
   /** For a backup on disk, the hash by which `findBackup` knows its bytes. Files with the same text can differ in those. */
   readonly checksum?: number;
 }
