@@ -92,7 +92,10 @@ export class ConsoleStorage {
       if (!hasOwn) await this.save(this.#saved);
       const spare = await settle(openStore().get(spareKey));
       this.hasOtherDatabase = this.#saved?.source === "solution" && (!hasOurCode || spare !== undefined);
-      if (this.hasOtherDatabase || (spare && !this.#saved)) [this.#key, this.#saved] = [spareKey, spare];
+      if (this.hasOtherDatabase || (spare && !this.#saved)) {
+        this.#key = spareKey;
+        this.#saved = spare;
+      }
     } catch {
       this.problem = "The browser’s storage is unavailable, so a reload will lose your tables.";
     }
