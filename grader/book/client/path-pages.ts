@@ -55,7 +55,7 @@ export function showPathInPages(path: LearningPath<BookPart>): void {
   }
 }
 
-/** Returns the main button that follows a puzzle or a quiz. It leads on along the path from that page or, on the cover, where Continue does. */
+/** Returns the main button that follows a puzzle or a quiz. It follows the path from that page, or the cover's Continue. */
 export function findWayOn(
   element: Element | null,
 ): { readonly href: string; readonly text: string } | undefined {

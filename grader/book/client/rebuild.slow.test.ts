@@ -110,7 +110,7 @@ describeBook("after the book is rebuilt", () => {
     await page.getByRole("button", { name: "Lose a majority" }).click();
     await page.getByRole("button", { name: "Run", exact: true }).click();
     await page.getByRole("log").getByText("is killed").waitFor();
-    expect(await page.getByRole("log").getByRole("alert").count()).toBe(0);
+    await expect.poll(() => page.getByRole("log").getByRole("alert").count()).toBe(0);
     await open(true);
     await run("TABLE notes", "kept");
   });

@@ -17,15 +17,15 @@ describeBook("the way on", () => {
     async (width) => {
       const page = await openPage("index.html", { viewport: { width, height: 720 } });
       await page.locator(".is-live .puzzle-story").getByText("Ann's phone asks for a seat").waitFor();
-      expect(
-        await page.getByText("The Distributed Databases Workbook").filter({ visible: true }).count(),
-      ).toBe(1);
-      expect(await page.locator(".hero pre").filter({ visible: true }).count()).toBe(0);
+      await expect
+        .poll(() => page.getByText("The Distributed Databases Workbook").filter({ visible: true }).count())
+        .toBe(1);
+      await expect.poll(() => page.locator(".hero pre").filter({ visible: true }).count()).toBe(0);
       const [choice, button] = await Promise.all(
         [".path-offer", "#begin"].map((each) => page.locator(each).boundingBox()),
       );
       expect(choice?.y).toBeLessThan(button?.y ?? 0);
-      expect(await isUncovered(page.locator("#begin"))).toBe(true);
+      await expect.poll(() => isUncovered(page.locator("#begin"))).toBe(true);
     },
   );
 
@@ -38,11 +38,13 @@ describeBook("the way on", () => {
     await puzzle.evaluate((card) =>
       card.dispatchEvent(new CustomEvent("show-solution", { detail: Infinity })),
     );
-    expect(await puzzle.locator(".puzzle-next .button").getAttribute("href")).toBe("./05-partitioning.html");
+    await expect
+      .poll(() => puzzle.locator(".puzzle-next .button").getAttribute("href"))
+      .toBe("./05-partitioning.html");
     const other = puzzle.locator(".puzzle-next a:not(.button)");
-    expect(await other.innerText()).toBe(
-      `Another puzzle, from chapter ${(await other.getAttribute("href"))?.slice(2, 4)}`,
-    );
+    await expect
+      .poll(() => other.innerText())
+      .toBe(`Another puzzle, from chapter ${(await other.getAttribute("href"))?.slice(2, 4)}`);
   });
 
   test("on a phone, a puzzle's controls don't cover the message that has the focus", async () => {
@@ -59,7 +61,7 @@ describeBook("the way on", () => {
     const quiz = page.locator(".quiz");
     for (let i = 1; i <= 5; i++) {
       await quiz.locator(".answer-choices button").first().press("Space");
-      expect(await isUncovered(page.locator(":focus"))).toBe(true);
+      await expect.poll(() => isUncovered(page.locator(":focus"))).toBe(true);
       await page.keyboard.press("Space");
       await quiz.getByText(`Question ${i} of 5`).waitFor();
       await quiz.getByRole("button", { name: /Next question|See your score/ }).click();

@@ -60,8 +60,10 @@ describeBook("the editor's feedback", () => {
     await grade("20.2");
     await getButton("See the details").click();
     await page.getByRole("heading", { name: "Flaw not reached" }).waitFor();
-    expect(await page.locator("#workspace :is(.run-debugger, .player, .take-over)").count()).toBe(0);
-    expect(await getButton("See the run").count()).toBe(0);
+    await expect
+      .poll(() => page.locator("#workspace :is(.run-debugger, .player, .take-over)").count())
+      .toBe(0);
+    await expect.poll(() => getButton("See the run").count()).toBe(0);
   });
 
   test("the current step is reported first, and grading can be stopped", async () => {

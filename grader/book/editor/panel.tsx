@@ -26,14 +26,8 @@ export function WorkbenchHeading({ part }: { part: PartRubric }) {
   return <h1 class="visually-hidden">{`Workbench: ${part.part} ${part.title}`}</h1>;
 }
 
-/** Renders the open panel, if any. It takes the focus, and on closing returns it to the control that opens it. */
-export function Panel(model: WorkbenchModel) {
-  const { workspace, panel, grading, selection, costs, showPanel } = model;
-  const { part } = selection;
-  const takeover = useTakeoverSlot(
-    part.part,
-    (grading.kind === "running" && !grading.result) || panel !== "run",
-  );
+/** Returns a ref for the open panel, which takes the focus, and on closing returns it to the control that opens it. */
+function usePanelFocus(panel: PanelName | undefined) {
   const body = useRef<HTMLElement>(null);
   const previous = useRef(panel);
   useLayoutEffect(() => {
@@ -45,6 +39,18 @@ export function Panel(model: WorkbenchModel) {
     }
     previous.current = panel;
   }, [panel]);
+  return body;
+}
+
+/** Renders the open panel, if any. */
+export function Panel(model: WorkbenchModel) {
+  const { workspace, panel, grading, selection, costs, showPanel } = model;
+  const { part } = selection;
+  const takeover = useTakeoverSlot(
+    part.part,
+    (grading.kind === "running" && !grading.result) || panel !== "run",
+  );
+  const body = usePanelFocus(panel);
   if (!panel) return null;
   const onUndone = () => {
     if (panel === "skip") showPanel(undefined);
@@ -92,14 +98,7 @@ export function Panel(model: WorkbenchModel) {
           <SkipNotice workspace={workspace} part={part} onReplaced={onUndone} />
         )}
         {panel === "skip" && <SkipChanges workspace={workspace} part={part} />}
-        {panel === "history" && (
-          <FileHistory
-            key={model.file}
-            workspace={workspace}
-            file={model.file}
-            onRestored={() => showPanel(undefined)}
-          />
-        )}
+        {panel === "history" && <FileHistory key={model.file} {...model} />}
         {panel === "comparison" && <Comparison workspace={workspace} part={part.part} />}
       </section>
     </div>

@@ -26,13 +26,16 @@ function listMatches(a: readonly string[], b: readonly string[]): [number, numbe
 export function listTextChanges(before: string, after: string): TextChange[] {
   const [a = [], b = []] = [before, after].map((text) => text.split(/(?<=\n)/));
   const changes: TextChange[] = [];
-  let [offset, i, j] = [0, 0, 0];
+  let offset = 0;
+  let i = 0;
+  let j = 0;
   const advanceTo = (nextI: number, nextJ: number) => {
     const old = a.slice(i, nextI).join("");
     for (const { from, to, insert } of diffTokens(old, b.slice(j, nextJ).join("")))
       changes.push({ from: offset + from, to: offset + to, insert });
     offset += old.length;
-    [i, j] = [nextI, nextJ];
+    i = nextI;
+    j = nextJ;
   };
   for (const [x, y] of listMatches(a.map(normalizeLayout), b.map(normalizeLayout))) {
     advanceTo(x, y);
@@ -54,12 +57,14 @@ function diffTokens(before: string, after: string): TextChange[] {
     const matched = line.filter((i) => matches.has(i));
     return keepsMost(getWords(matched), getWords(line)) ? matched : [];
   });
-  let [from, start] = [0, 0];
+  let from = 0;
+  let start = 0;
   return [...kept, -1].flatMap((i) => {
     const to = a[i]?.index ?? before.length;
     const end = b[matches.get(i) ?? -1]?.index ?? after.length;
     const change = trimChange(before, { from, to, insert: after.slice(start, end) });
-    [from, start] = [to + (oldWords[i]?.length ?? 0), end + (oldWords[i]?.length ?? 0)];
+    from = to + (oldWords[i]?.length ?? 0);
+    start = end + from - to;
     return change.from === change.to && change.insert === "" ? [] : change;
   });
 }

@@ -173,9 +173,9 @@ test.skipIf(missingBrowserReason !== undefined)(
     await page.keyboard.insertText("// Typed here.");
     for (let i = 0; i < 2; i++) await page.keyboard.press("ControlOrMeta+z");
     await page.locator(".cm-line", { hasText: "// Typed here." }).waitFor({ state: "detached" });
-    expect(
-      await page.evaluate('localStorage["/course/#progress/repairs/01/one-seat-two-charges"]'),
-    ).toContain("// From another tab.");
+    await expect
+      .poll(() => page.evaluate('localStorage["/course/#progress/repairs/01/one-seat-two-charges"]'))
+      .toContain("// From another tab.");
     // The check of the reset code, which the network won, hasn't taken the repair away.
     await page.goto(`${book.base}puzzles.html`);
     await page.getByText(/You have won 1 of \d+, and repaired 1/).waitFor();

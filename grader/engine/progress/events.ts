@@ -111,10 +111,7 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
         draft.repairs[event.id] = keepBackups(event.repair, draft.repairs[event.id]);
       break;
     case "repair-checked":
-      patch(draft.puzzles, event.id, {
-        isRepaired: event.isRepaired || draft.puzzles[event.id]?.isRepaired === true,
-      });
-      if (event.attack) patch(draft.puzzles, event.id, { attack: event.attack });
+      addRepairCheck(draft, event);
       break;
     case "imported":
       // A page of an earlier release may have left this event unsent, with fewer tables.
@@ -250,6 +247,14 @@ function setSuspects({ results }: ProgressRecord, part: string, suspects: Hinted
 function moveToStep(draft: ProgressRecord, part: string, movedTo: StepChoice, timeMs: number): void {
   draft.places[part] = { passedSteps: draft.places[part]?.passedSteps, movedTo, timeMs };
   if (draft.results[part]) draft.results[part] = { ...draft.results[part], lead: undefined };
+}
+
+function addRepairCheck(
+  { puzzles }: ProgressRecord,
+  { id, isRepaired, attack }: Extract<LearnerEvent, { type: "repair-checked" }>,
+): void {
+  if (!puzzles[id]?.isRepaired) patch(puzzles, id, { isRepaired });
+  if (attack) patch(puzzles, id, { attack });
 }
 
 function addWin({ puzzles }: ProgressRecord, id: string, moves: number): void {

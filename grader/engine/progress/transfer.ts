@@ -9,7 +9,7 @@ const maxImportLength = 2_000_000;
 
 /** What an import says if it has brought only files. */
 export const noProgressNote =
-  "No progress came with it, so grade its parts again to get their ticks. An export or a pack keeps the progress in the hidden folder .workbook.";
+  "No progress came with it, so grade its parts again to get their ticks. An archive keeps progress in its hidden folder .workbook.";
 
 /** Returns the scores in some chapters. The rest of the record is no business of whoever collects a submission. */
 export function selectScores(

@@ -19,7 +19,7 @@ const maxResults = 12;
 const excerptWords = 26;
 const quoteWords = 12;
 
-/** Indexes the entries, and returns a function that searches them in one of the book's two wordings, given the Predict questions that have been answered. */
+/** Indexes the entries, and returns a function that searches them, given a wording and the Predict questions that are answered. */
 export function createSearch(entries: readonly SearchEntry[]) {
   const index = new MiniSearch({
     fields: [...fields],

@@ -51,7 +51,9 @@ describeBook("the search", () => {
     await page.getByRole("searchbox").fill("retry");
     await page.getByRole("option").first().waitFor();
     await page.getByRole("searchbox").fill(phrase);
-    expect((await page.getByRole("option").allInnerTexts()).join()).not.toContain(phrase);
+    await expect
+      .poll(async () => (await page.getByRole("option").allInnerTexts()).join())
+      .not.toContain(phrase);
     await page.keyboard.press("Escape");
     await page.locator(".predict .answer-choices button").first().click();
     await page.goto(`${book.base}guide.html`);
@@ -65,7 +67,9 @@ describeBook("the search", () => {
   ])("finds %s as the book writes it, and not its opposite", async (query, written) => {
     const page = await openPage("guide.html");
     await lookUp(page, query);
-    expect((await page.locator("mark.found").allInnerTexts()).join("")).toContain(written);
+    await expect
+      .poll(async () => (await page.locator("mark.found").allInnerTexts()).join(""))
+      .toContain(written);
   });
 
   test.each(["main", "short"])(

@@ -156,7 +156,7 @@ export function SkipNotice({ workspace, part: { part }, onReplaced }: SkipProps)
     if (later)
       throw new Error(`You have since skipped ${formatStep(later)}, in the same code. Undo that first.`);
     const texts = await readReplacedTexts(workspace, skip);
-    const question = `Go back to your ${joinWords([...texts.keys()])} from before the skip? The file's history will keep what you have now.`;
+    const question = `Go back to your ${joinWords([...texts.keys()])} from before the skip? The history keeps what you have now.`;
     if (!(await workspace.replaceAll(texts, "before the undo", question))) return;
     updateProgress({ type: "skip-undone", skip });
     onReplaced();

@@ -62,6 +62,6 @@ describeBook("the editor opens on the current step", () => {
     await expect.poll(() => code.innerText()).not.toMatch(/Step [234]/);
     await code.getByRole("button", { name: "Show the rules of later steps" }).first().click();
     await expect.poll(() => code.innerText()).toContain("Step 2");
-    expect(await page.evaluate("Object.keys(localStorage).join()")).not.toContain("#work/");
+    await expect.poll(() => page.evaluate("Object.keys(localStorage).join()")).not.toContain("#work/");
   });
 });

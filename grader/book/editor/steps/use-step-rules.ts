@@ -1,13 +1,14 @@
 import { useEffect, useMemo, useRef } from "preact/hooks";
+import type { Rubric } from "#engine/course/rubric.ts";
 import type { CodeEditor } from "../code-mirror.ts";
 import type { ShownLesson } from "../lesson.ts";
 import type { EditorPlace } from "../navigation.ts";
-import type { WorkbenchProps } from "../use-workbench.ts";
+import type { WorkspaceFiles } from "../storage/workspace-files.ts";
 import { isLaterRule, listChapterRules } from "./step-rules.ts";
 
 /** Keeps the editor on the step that the lesson shows. Call it after the hook that opens `place`. */
 export function useStepRules(
-  { workspace, rubric }: WorkbenchProps,
+  { workspace, rubric }: { readonly workspace: WorkspaceFiles; readonly rubric: Rubric },
   { part: { part }, step }: ShownLesson,
   place: EditorPlace,
   editor: { readonly current: CodeEditor | undefined },

@@ -2,8 +2,8 @@ import { useEffect, useState } from "preact/hooks";
 import type { FileBackup } from "#engine/course/backups/backup-store.ts";
 import { diffFile } from "#engine/skip/step-edit.ts";
 import { EditView } from "../results/skip.tsx";
+import type { WorkbenchModel } from "../use-workbench.ts";
 import { findPass, undoneTypingReason } from "./backups.ts";
-import type { WorkspaceFiles } from "./workspace-files.ts";
 
 const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
 
@@ -24,26 +24,23 @@ function describeCause({ reason }: FileBackup): string {
   return causes.get(reason) ?? (reason.charAt(0).toUpperCase() + reason.slice(1) || "A backup");
 }
 
-interface HistoryProps {
-  readonly workspace: WorkspaceFiles;
-  readonly file: string;
-  onRestored(): void;
-}
+const identify = ({ checksum, text }: FileBackup) => checksum ?? text;
+const changesNote = "Restoring removes the lines with a minus, and adds those with a plus.";
+const noChangesNote = "This differs from your code at most in blank lines, line endings or encoding.";
 
 /** Lists a file's earlier versions, newest first. Choosing one shows what restoring it would change. */
-export function FileHistory({ workspace, file, onRestored }: HistoryProps) {
+export function FileHistory({ workspace, file, showPanel }: WorkbenchModel) {
   const [backups, setBackups] = useState<readonly FileBackup[]>();
   const [chosen, setChosen] = useState<number | string>();
   const current = workspace.text(file);
   useEffect(() => void workspace.listBackups(file).then(setBackups), [current]);
   if (!backups) return <p role="status">Loading…</p>;
-  const identify = ({ checksum, text }: FileBackup) => checksum ?? text;
   const versions = [...Map.groupBy(backups, identify).values()]
     .map((same) => same[0] as FileBackup)
     .filter(({ text }) => text !== workspace.stub(file));
   const restore = (version: FileBackup) =>
     workspace.replace(file, version, "before restoring a backup").then(
-      (isRestored) => isRestored && onRestored(),
+      (isRestored) => isRestored && showPanel(undefined),
       ({ message }: Error) => alert(`Nothing was restored. ${message}`),
     );
   const renderVersion = (version: FileBackup, i: number) => {
@@ -52,6 +49,7 @@ export function FileHistory({ workspace, file, onRestored }: HistoryProps) {
     const passes = backups.flatMap((each) => (each.text === text && findPass(each)) || []);
     const pass = passes.find((each) => !each.includes("step")) ?? passes[0];
     const older = new Set((versions[i + 1]?.text ?? workspace.stub(file)).split("\n"));
+    const firstNewLine = text.split("\n").find((line) => !older.has(line));
     const excerpts = id === chosen ? diffFile(file, current, text) : undefined;
     return (
       <li key={id}>
@@ -66,23 +64,11 @@ export function FileHistory({ workspace, file, onRestored }: HistoryProps) {
             {pass ? <b>✓ {pass}</b> : "no pass on record"}
             {text === current && " · same as your code now"}
           </small>
-          <code>
-            {text
-              .split("\n")
-              .find((line) => !older.has(line))
-              ?.trim()}
-          </code>
+          <code>{firstNewLine?.trim()}</code>
         </button>
         {excerpts && (
           <div>
-            <EditView
-              note={
-                excerpts.length > 0
-                  ? "Restoring removes the lines with a minus, and adds those with a plus."
-                  : "This differs from your code at most in blank lines, line endings or encoding."
-              }
-              excerpts={excerpts}
-            />
+            <EditView note={excerpts.length > 0 ? changesNote : noChangesNote} excerpts={excerpts} />
             <button type="button" class="button" onClick={() => restore(version)}>
               Restore this version
             </button>

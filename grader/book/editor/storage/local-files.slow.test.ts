@@ -84,7 +84,7 @@ describeBook("under npm start, the editor never loses work", () => {
     await expectOnDisk(`${stub}log('a', 10)\n`);
     await saveElsewhere(page, stub + text);
     await expectCode(page, text.trim());
-    expect(await findWarning(page).count()).toBe(0);
+    await expect.poll(() => findWarning(page).count()).toBe(0);
   });
 
   test("the warning goes once the other editor has put the typing back", async () => {

@@ -243,7 +243,8 @@ describeBook("the editor never loses work", () => {
   });
 
   test("Undo takes back this tab's typing, and leaves what another tab typed", async () => {
-    const [page, other] = [await openEditor(), await openEditor()];
+    const page = await openEditor();
+    const other = await openEditor();
     await page.locator(".cm-content").press("ControlOrMeta+End");
     await page.keyboard.insertText("// mine");
     await expectCode(other, "// mine");
@@ -308,7 +309,7 @@ describeBook("the editor never loses work", () => {
     await findTick(page).waitFor({ state: "attached" });
   });
 
-  test("a single file goes to its own chapter, and a folder or a rezipped archive is taken, with a note that it has no progress", async () => {
+  test("a single file goes to its own chapter, and a folder or a rezipped archive is taken, noting the missing progress", async () => {
     const page = await openEditor();
     const { messages, importFile } = answerDialogs(page);
     const expectImport = (path: string) =>

@@ -21,6 +21,6 @@ describeBook("a takeover of a similar run", () => {
     await page.getByRole("button", { name: "Take over a similar run" }).click({ timeout: 60_000 });
     const board = page.locator('.takeover[aria-busy="false"]');
     await board.getByText("a similar run, with other IDs and times than the verdict").waitFor();
-    expect(await board.innerText()).not.toContain("original run");
+    await expect.poll(() => board.innerText()).not.toContain("original run");
   });
 });

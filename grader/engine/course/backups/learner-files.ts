@@ -16,7 +16,7 @@ import { backupsFolder, readBytes, writeBackup } from "./backup-store.ts";
 import { encodeLike } from "./encode-like.ts";
 import { isOverwritten } from "./overwritten.ts";
 
-/** Returns where these are kept: the book's last save, the text that its edits began from, the lines of its saves since, and an unsettled conflict. */
+/** Locates the book's last save, the text that its edits began from, the lines of its saves since, and an unsettled conflict. */
 function locateCopies(root: string, path: string) {
   const locate = (folder: string) => join(root, backupsFolder, folder, path);
   return {
@@ -49,7 +49,7 @@ export function readExercise(root: string, path: string): string | undefined {
   return decode(readAndCompare(root, path));
 }
 
-/** Returns the book's edits that other versions of a chapter's files have displaced, by name, until they are settled. See `parseConflict`. */
+/** Returns the book's edits that other versions of a chapter's files have displaced, by name. See `parseConflict`. */
 export function readConflicts(root: string, slug: string): { [file: string]: string | undefined } {
   const list = (folder: string) =>
     (existsSync(folder) ? readdirSync(folder) : []).filter((name) => name.endsWith(".ts"));

@@ -3,7 +3,6 @@
  * doesn't say which version its editor had loaded, so this goes by the text. The book uses this module too.
  */
 import { diffComm, diffIndices } from "node-diff3";
-import { parseJsonOrNull } from "../../progress/record.ts";
 
 /** What was typed in the book, which turned `base` into `text`. */
 export interface TypedEdit {
@@ -17,8 +16,11 @@ export interface TypedEdit {
 
 /** Reads a stored conflict, which is a `TypedEdit` as JSON. Up to release 2.3, it was only the text. */
 export function parseConflict(stored: string): TypedEdit {
-  const { base = "", text = stored, stale, displacedBy } = Object(parseJsonOrNull(stored));
-  return { base, text, stale, displacedBy };
+  try {
+    return { base: "", text: stored, ...JSON.parse(stored) };
+  } catch {
+    return { base: "", text: stored };
+  }
 }
 
 /** Removes the differences that a formatter makes most often. */
