@@ -234,7 +234,7 @@ test("the search index has the plain text of each section", () => {
   expect(entries.some(({ text }) => /<\w|&(lt|gt|amp);/.test(text.replace(typeArgument, "")))).toBe(false);
 });
 
-test("a Predict box's answer is required, and can't be found by searching", () => {
+test("a Predict box's answer is required, and is indexed only under its question", () => {
   const root = createTestFolder();
   const search = (ending: string) => {
     writeFileAtomic(chapterPath(root, "glossary.md"), "# Glossary");
@@ -245,7 +245,8 @@ test("a Predict box's answer is required, and can't be found by searching", () =
     ">\n> <details>\n> <summary>Answer</summary>\n>\n> Seven.\n>\n> ```text\n> Seven\n> ```\n>\n> </details>",
   );
   expect(index).toContain("How many?");
-  expect(index).not.toContain("Seven");
+  const answers = JSON.parse(index).filter((entry: object) => JSON.stringify(entry).includes("Seven"));
+  expect(answers).toMatchObject([{ question: "How many?" }]);
   expect(() => search("\n## Answers\n\n- *Opening.* Seven.")).toThrow(
     /90-sums.md:3 .*under "Answers", move it/,
   );

@@ -355,6 +355,8 @@ describeBook("the editor never loses work", () => {
       await findTick(second).waitFor({ state: "attached" });
       await replaceCode(second, "// next term");
       await first.reload();
+      // The editor may have opened on 01.2, if the tick of 01.1 was confirmed by then.
+      await selectFile(first, "server");
       await expectCode(first, "// Before the reset.");
       await expect.poll(() => readStorage(first)).toMatchObject(entries);
       await seedStorage({ [`work/${slug}/server.ts`]: '{"text":"// from a tab that stayed open"}' });
