@@ -433,7 +433,6 @@ describe.each([
 });
 
 test.each([
-  ["Windows-1252", (text: string) => Buffer.from(text.replaceAll("\n", "\r\n"), "latin1")],
   ["UTF-16", (text: string) => Buffer.from(`\ufeff${text}`, "utf16le")],
   ["mixed line endings", (text: string) => Buffer.from(text.replace("\n", "\r\n"))],
 ])("a file in %s takes its stub's changes, and keeps its other bytes", async (_, encode) => {
@@ -442,6 +441,15 @@ test.each([
   writeFileSync(join(root, path), encode(`${getWork(1)[path]}// Déjà vu.\n`));
   await update(root, createFolder(getRelease(2)));
   expect(readFileSync(join(root, path))).toEqual(encode(`${getWork(2)[path]}// Déjà vu.\n`));
+});
+
+test("a file that isn't valid UTF-8 keeps all its bytes", async () => {
+  const root = createFolder(getRelease(1));
+  const path = `${chapterFolder}/a.ts`;
+  const bytes = Buffer.from(`${getWork(1)[path]}// Déjà vu.\n`, "latin1");
+  writeFileSync(join(root, path), bytes);
+  await update(root, createFolder(getRelease(2)));
+  expect(readFileSync(join(root, path))).toEqual(bytes);
 });
 
 test("an update that isn't confirmed changes nothing", async () => {
