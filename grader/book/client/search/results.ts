@@ -19,7 +19,7 @@ const maxResults = 12;
 const excerptWords = 26;
 const quoteWords = 12;
 
-/** Indexes the entries, and returns a function that searches them in one of the book's two wordings. */
+/** Indexes the entries, and returns a function that searches them, given a wording and the Predict questions that are answered. */
 export function createSearch(entries: readonly SearchEntry[]) {
   const index = new MiniSearch({
     fields: [...fields],
@@ -39,16 +39,23 @@ export function createSearch(entries: readonly SearchEntry[]) {
     (plainTexts[id] ??= fields
       .map((field) => ` ${splitWords(searched[id]?.[field] ?? "").join(" ")} `)
       .join("|"));
-  return (query: string, wording: SearchEntry["wording"]): SearchResult[] => {
+  return (
+    query: string,
+    wording: SearchEntry["wording"],
+    answered: readonly string[] = [],
+  ): SearchResult[] => {
+    const known = new Set(answered.map((question) => splitWords(question).join()));
+    const isVisible = ({ question, wording: only = wording }: SearchEntry) =>
+      only === wording && (question === undefined || known.has(splitWords(question).join()));
     const words = splitWords(query);
     // The reader may not have finished the last word.
     const patterns = [" ", "\\S* "].map((end) => new RegExp(` ${words.join(" ")}${end}`));
     return index
-      .search(query, { filter: ({ id }) => (entries[id]?.wording ?? wording) === wording })
+      .search(query, { filter: ({ id }) => isVisible(entries[id] as SearchEntry) })
       .map(({ id, terms, score }) => {
         const [whole, begun] = patterns.map((pattern) => pattern.exec(readPlain(id))?.[0].trim());
-        const phrase = words.length > 1 ? (whole ?? begun) : undefined;
-        const rank = phrase === undefined ? 0 : whole ? 2 : 1;
+        const phrase = words.length > 1 ? (whole ?? begun ?? findReordered(readPlain(id), words)) : undefined;
+        const rank = phrase === undefined ? 0 : whole ? 3 : begun ? 2 : 1;
         return { id, marks: phrase ? [phrase] : terms, rank, score: begun ? 4 * score : score };
       })
       .sort((a, b) => b.rank - a.rank || b.score - a.score)
@@ -59,6 +66,12 @@ export function createSearch(entries: readonly SearchEntry[]) {
         ...chooseExcerpt(searched[id] as SearchEntry, marks, words.length),
       }));
   };
+}
+
+/** Finds a run of exactly these words in another order, such as "w r > n" for "R + W > N". */
+function findReordered(plainText: string, words: readonly string[]): string | undefined {
+  const runs = plainText.match(new RegExp(`( (${words.join("|")})){${words.length}}(?= )`, "g")) ?? [];
+  return runs.find((run) => words.every((word) => `${run} `.includes(` ${word} `)))?.trim();
 }
 
 /** Quotes the sentence that has the most of the marks. If that is the title, the section's start is quoted instead. */
