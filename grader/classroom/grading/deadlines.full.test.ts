@@ -20,6 +20,7 @@ const policy = {
     92: { due: secondDue, weight: 40 },
   },
   late: { percentPerDay: 10, maxDays: 5 },
+  canvas: { deductsForLateness: false } as const,
   extensions: [{ for: "cy", chapter: ["90", "91a"], days: 2 }],
   overrides: [{ for: "ada", chapter: "92", points: 13, reason: "Shown in office hours." }],
 };

@@ -93,7 +93,7 @@ describeConfined("a class on Moodle", () => {
     expect(readMarks("gradebook.csv", 5)).toEqual({ ...marks, draft: 0, prof: 0 });
     // The marks of an individual assignment mustn't move to a group unnoticed.
     const mixed = grade(createClass("teams").intake);
-    await expect(mixed).rejects.toThrow("changes the teams of chapters that already have marks");
+    await expect(mixed).rejects.toThrow(/held, and blank.*disagree\s+about\s+the\s+group/s);
   });
 
   test("two chapters with one deadline get one mark, out of the assignment's maximum", {
