@@ -15,7 +15,8 @@ const policy = {
   late: { percentPerDay: 10, maxDays: 5 },
   canvas: { deductsForLateness: false, hasGroups: false },
 } as const;
-const course = new TestClass(policy, "login,name,id\nada,Ada,1\nbob,Bob,2");
+const roster = "login,name,id\nada,Ada,1\nbob,Bob,2";
+const course = new TestClass(policy, roster);
 const commands = await loadTestCommands(course.root);
 afterAll(() => {
   commands.close();
@@ -25,6 +26,7 @@ beforeEach(() => {
   for (const name of ["class/gradebook", "class/reports", "first", "second"])
     removePath(join(course.path, name));
   course.setPolicy(policy);
+  course.write("class/roster.csv", roster);
 });
 
 const at = (day: number) => new Date(Date.UTC(2024, 1, day, 9));
@@ -114,6 +116,14 @@ describeConfined("a missing student", () => {
 });
 
 describeConfined("a mark is held", () => {
+  test("for an entry without an owner that arrives alone, even if a classmate has the same code", async () => {
+    course.write("class/roster.csv", `${roster}\ncy,Cy,3`);
+    download("first", 15, { ...first, "cy/90-counter/add.ts": source("90", "add", 10) });
+    await grade("first", "--chapters=90", "--on-time");
+    download("second", 16, { "final/90-counter/add.ts": source("90", "add", 5) });
+    expect((await grade("second", "--chapters=90", "--on-time"))("90")).toBe("ada 5, bob held, cy 10");
+  });
+
   test("for an undated repair in a folder that still has a classmate's work from last week", async () => {
     download("first", 15, { ...first, "bob/90-counter/add.ts": source("90", "add", 10) });
     await grade("first", "--chapters=90", "--on-time");

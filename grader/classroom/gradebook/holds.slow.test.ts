@@ -234,7 +234,7 @@ describeConfined("a held mark", () => {
       course.write("class/roster.csv", roster.replace("ada,", "adler,"));
       expect(await grade()).toBe("0: 5 10 0");
       course.write("class/roster.csv", "login,name,id\nadler,Ada Adler,1\nbob,Bob Brook,3\ncy,Cy Chen,2");
-      expect(await grade("--reassign")).toMatch(/^\d: 5 (0|held) 10$/);
+      expect(await grade()).toBe("2: 5 held 10");
     },
   );
 

@@ -56,9 +56,9 @@ describeConfined("two weeks of a class", () => {
       "class/reports/canvas/90-counter.csv",
       "Student,ID,SIS User ID,SIS Login ID,Section,90 Counter\r\n",
     );
-    // Without their times, these uploads might have come early enough to raise 91a.
+    // Without its time, Bob's upload might have come early enough to raise 91a.
     expect(await grade("week2 --chapters=91b,92", 2)).toMatch(
-      /no longer exported:\s+90 Counter\s+If you imported.*2 marks are held.*bob and cy/s,
+      /no longer exported:\s+90 Counter\s+If you imported.*1 mark is held.*90\+91a: bob/s,
     );
     const times = ["ada", "bob", "cy"].map((login) => `${login},2024-02-08T12:00:00Z`);
     course.write("times.csv", ["login,time", ...times].join("\n"));

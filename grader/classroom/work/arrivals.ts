@@ -173,10 +173,9 @@ function dropCorrected(arrivals: readonly Arrival[]): Arrival[] {
     const isRenamed = others.some(
       (other) => other.owner && isSameWork(arrival, other) && !hasEntry(arrival.download, other),
     );
-    return (
-      isRenamed &&
-      (byDownload.get(arrival.download) ?? []).every((other) => !other.owner || hasEntry(download, other))
-    );
+    const rest = (byDownload.get(arrival.download) ?? []).filter((other) => other.owner);
+    const isSameSize = download.uploads.length === arrival.download.uploads.length;
+    return isRenamed && (rest.length > 0 ? rest.every((other) => hasEntry(download, other)) : isSameSize);
   };
   return arrivals.filter(
     (arrival) =>
