@@ -18,6 +18,13 @@ test.each([
   expect(isPlain(text)).toBe(true);
 });
 
+test("an anonymous default export is among the values that are frozen or watched", () => {
+  const files = [{ file: "main.ts", path: "main.ts", text: "export default class {}" }];
+  expect(compileFiles({ slug: "99-test", files, indexes: [], libraries: [] }).files[0]?.code).toMatch(
+    /,\[__default\]\]\}$/,
+  );
+});
+
 test.each([
   "const next = ((n = 0) => () => n++)();",
   "const items = [1].values();",

@@ -32,7 +32,9 @@ export function listDeclarations(tree: ESTree.Program, imports: readonly ModuleI
     .flatMap((statement) => listDeclarators(unwrapExport(statement)))
     .filter((node) => !canHaveSource(node) && node.type !== "EmptyStatement");
   const names = [
-    ...declarations.flatMap((node) => getName(getId(node)) ?? []),
+    ...declarations.flatMap(
+      (node) => getName(getId(node)) ?? (isClass(node) || isFunction(node) ? "__default" : []),
+    ),
     ...imports.flatMap(({ names, isReexport }) => (isReexport ? [] : names.map(([, local]) => local))),
   ];
   const primitives = new Set(["undefined", "Infinity", "NaN"].filter((name) => !names.includes(name)));

@@ -10,6 +10,9 @@ import type { TestOutcome } from "../worker/journal.ts";
 import { isStateless, runWithSharing } from "../worker/sharing.ts";
 import { runTest } from "../worker/test-outcome.ts";
 
+/** The CPU time that an assistant may save a suite, which is no more than any one test is allowed. */
+const maxAssistedMs = 4000;
+
 /** What the assistant leaves in the file of a test. The worker leaves it empty. */
 interface AssistedPass {
   readonly outcome: TestOutcome;
@@ -29,11 +32,14 @@ export class PassExchange {
 
   /** Runs the tests backward until it meets the worker, or one of them fails, prints or could depend on another. */
   async assist(tests: readonly SuiteTest[], hasPrinted: () => boolean): Promise<void> {
+    const start = process.cpuUsage();
     for (const [index, { run }] of [...tests.entries()].reverse()) {
       // The folder is deleted once the worker has finished.
       if (!isStateless() || !existsSync(this.#folder) || existsSync(this.#getPath(index))) return;
       const outcome = await runWithSharing(() => runTest(run));
       if (outcome.status !== "passed" || hasPrinted() || !isStateless()) return;
+      // The assistant has no watchdog, so it mustn't pass what the worker would have stopped.
+      if (process.cpuUsage(start).user > 1000 * maxAssistedMs) return;
       this.#write(index, JSON.stringify({ outcome, usedExports: [...this.#usedExports] }));
     }
   }

@@ -71,7 +71,7 @@ export function harden(keepsNodeGlobals: boolean, hasFloatArrays: boolean): void
  * array literal would be one bit of memory that survives a crash. Only a float array or a `DataView` can show them.
  */
 function hideNaNBits(hasFloatArrays: boolean): void {
-  // A submission that names one has a process for each node, and its code is compiled anew for each; see instances.ts.
+  // A submission that may use one, even through lib, has a process for each node, and is compiled anew for each.
   if (!hasFloatArrays) for (const name of floatArrayNames) Reflect.deleteProperty(globalThis, name);
   for (const name of ["setFloat16", "setFloat32", "setFloat64"] as const) {
     const original = DataView.prototype[name];

@@ -4,6 +4,7 @@ import * as exercise from "#lib/exercise";
 import { evaluate } from "../worker/evaluate.ts";
 import { libModules } from "../worker/lib-modules.ts";
 import { hideSimExports, InProcessSubmission, ModuleLoadError } from "../worker/module-loader.ts";
+import { canShareProcess } from "../worker/process-sharing.ts";
 import type { SubmissionExports } from "../worker/submission-exports.ts";
 import { freezeTransitively } from "./harden.ts";
 import { exit } from "./worker-link.ts";
@@ -32,7 +33,7 @@ export function loadInstances(compiled: CompiledSubmission, protocolCode: string
     exports: object,
     require: (id: string) => unknown,
   ) => void;
-  const recompiles = compiled.files.some(({ hasFloatArrays }) => hasFloatArrays);
+  const recompiles = !canShareProcess(compiled);
   submission = new InProcessSubmission(compiled, libraries, { isHardened: true, recompiles });
   loadProtocol = () => {
     protocol = {};

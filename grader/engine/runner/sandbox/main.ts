@@ -72,10 +72,7 @@ function load(request: Extract<SandboxRequest, { type: "load" }>): unknown {
       setMovesCharged(request.chargesMoves === true);
     }
     // The exploit tests pass "unlocked" to keep Node's globals, so that their attacks reach the defenses behind this one.
-    harden(
-      argv[2] === "unlocked",
-      submission.files.some(({ hasFloatArrays }) => hasFloatArrays),
-    );
+    harden(argv[2] === "unlocked", !canShareProcess(submission));
     // A node can reach the classes of its context and of all that the context holds.
     const context = new sim.RecordingContext("", new WorkerRandom(0), new MeteredDisk(), () => true);
     freezeTransitively([context, submissionConsole, sharedWithSubmission]);

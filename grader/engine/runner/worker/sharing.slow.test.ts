@@ -20,6 +20,11 @@ const variations = [
   ["const box = { n: 0 }; const open = () => box;", "++open().n === 1"],
   ["const list = [[0]]; const open = () => list;", "open()[0]?.push(1) === 2"],
   ["const box = { n: 0 }; function f(b = box) { try { b.n++; } catch {} return b.n; }", "f() === 1"],
+  [
+    "const queue = { items: [] as number[] }; function f(q = queue) { const n = q.items.push(1); if (n > 1) q.items.length = 0; return n; }",
+    "f() === 1",
+  ],
+  ['import { Trace } from "#lib/trace";', "Boolean(new Trace())"],
   ["const open = (): any => open;", "(open().n = (open().n ?? 0) + 1) === 1"],
   ["class A { f() {} g() { this.f = this.f.bind(this); return true; } }", "new A().g()"],
   ["function f(): any { try { return f(); } catch (error) { return error; } }", "f() instanceof RangeError"],

@@ -10,7 +10,7 @@ type SharingLevel = (typeof levels)[number];
 
 let level: SharingLevel = "process";
 let isInTest = false;
-let checks: (() => boolean)[] = [];
+let checks: ((hasPassed: boolean) => boolean)[] = [];
 
 /** Starts over for a submission that has just been loaded. */
 export function resetSharing(initial: SharingLevel): void {
@@ -33,16 +33,24 @@ export function limitSharing(limit: SharingLevel): void {
   if (levels.indexOf(limit) > levels.indexOf(level)) level = limit;
 }
 
-/** Stops sharing instances, and calls `onChange`, if a test changes any property that can be reached from `roots`. */
+/** Stops sharing instances, and calls `onChange`, if a test may have changed any property that can be reached from `roots`. */
 export function watchInstance(roots: readonly unknown[], onChange: () => void): void {
   const before = listProperties(roots);
-  checks.push(() => {
+  const hasData = [...roots, ...before].some(
+    (item) => typeof item === "object" && isData(item) && !Object.isFrozen(item),
+  );
+  checks.push((hasPassed) => {
     const after = listProperties(roots);
-    if (after.length === before.length && after.every((item, i) => Object.is(item, before[i]))) return true;
+    const isSame = after.length === before.length && after.every((item, i) => Object.is(item, before[i]));
+    // A change that was undone before the end, as when nodes fill and drain one array, shows only by failing the test.
+    if (isSame && (hasPassed || !hasData)) return true;
     onChange();
     return false;
   });
 }
+
+/** A prototype has a `constructor`, and holds only methods. */
+const isData = (object: object | null) => object !== null && !Object.hasOwn(object, "constructor");
 
 function listProperties(roots: readonly unknown[]): unknown[] {
   const items: unknown[] = [];
@@ -60,12 +68,15 @@ function listProperties(roots: readonly unknown[]): unknown[] {
 }
 
 /** Runs a test until it ends without having limited the sharing, and returns that outcome. */
-export async function runWithSharing<Outcome>(test: () => Promise<Outcome>): Promise<Outcome> {
+export async function runWithSharing<Outcome extends { readonly status: string }>(
+  test: () => Promise<Outcome>,
+): Promise<Outcome> {
   const before = level;
   isInTest = true;
   const outcome = await test().finally(() => {
     isInTest = false;
   });
-  if (level === "instance" && checks.map((check) => check()).includes(false)) limitSharing("process");
+  if (level === "instance" && checks.map((check) => check(outcome.status === "passed")).includes(false))
+    limitSharing("process");
   return level === before ? outcome : await runWithSharing(test);
 }

@@ -128,7 +128,8 @@ export class SandboxProcess {
         allowedMs += perRequest + perCharacter * (text.length + (line as string).length);
         lastLocation[2] = 0;
         lastLocation[3] = allowedMs;
-        if (message.hasCaught) limitSharing("nothing");
+        // Formatting output ignores some exceptions, and so can stand in for a `try`.
+        if (message.hasCaught || message.output?.length) limitSharing("nothing");
         // This is what a write to the frozen instance throws.
         if (message.thrown?.name === "TypeError") limitSharing("process");
         return isGradedRun && message.omittedLines ? { ...message, omittedLines: 0 } : message;
