@@ -47,6 +47,8 @@ export class ReplicationStream {
     const request = { after, needsEntries: after < settledEnd };
     this.#open.push(request);
     this.#requested.push(after);
+    // An old request may make the leader start over from the last acknowledgment, which the rule allows.
+    if (after < this.heardLsn) this.#cursors.add(this.heardLsn);
     this.#node.expectWithin(
       0,
       () => !this.#open.includes(request),
