@@ -29,12 +29,12 @@ function locateCopies(root: string, path: string) {
 
 const decode = (bytes: Buffer | undefined) => bytes && decodeText(bytes);
 
-/** Returns a file's bytes. If they aren't what the book saved last, it backs that up, and records any conflict. */
+/** Returns a file's bytes. If its text isn't what the book saved last, it backs that up, and records any conflict. */
 function readAndCompare(root: string, path: string): Buffer | undefined {
   const copies = locateCopies(root, path);
   const bytes = readBytes(join(root, path));
   const ours = readBytes(copies.lastSave);
-  if (ours === undefined || bytes?.equals(ours)) return bytes;
+  if (ours === undefined || decode(ours) === decode(bytes)) return bytes;
   writeBackup(root, [[path, ours]], "before another program changed it", statSync(copies.lastSave).mtime);
   const [base = "", stale = ""] = [copies.base, copies.stale].map((copy) => decode(readBytes(copy)));
   const edit = { base, text: decodeText(ours), stale };
