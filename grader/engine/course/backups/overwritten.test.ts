@@ -40,6 +40,14 @@ test.each([
   expect(isOverwritten({ base, text, stale: "" }, theirs)).toBe(true);
 });
 
+test.each([
+  ["return false;", "return true;"],
+  ["stop(first);", "stop(second);"],
+])("changing our short line %s to %s drops nothing", (typed, changed) => {
+  const text = base.replace("todo();", typed);
+  expect(isOverwritten({ base, text }, text.replace(typed, changed))).toBe(false);
+});
+
 test("a conflict that release 2.3 stored lasts for as long as its text is missing", () => {
   const old = parseConflict(ours);
   expect(old.text).toBe(ours);

@@ -95,7 +95,7 @@ function isEditOf(successor: string, line: string, replaced: readonly string[]):
   );
 }
 
-/** Returns whether some of a line's tokens are most of it, by number or by length. */
+/** Returns whether some of a line's tokens are at least half of it by number, or most of it by length. */
 export function keepsMost(kept: readonly string[], all: readonly string[]): boolean {
-  return kept.length > all.length / 2 || kept.join("").length > 0.6 * all.join("").length;
+  return kept.length >= all.length / 2 || kept.join("").length > 0.6 * all.join("").length;
 }
