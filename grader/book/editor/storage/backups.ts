@@ -52,7 +52,7 @@ export function addPassedFile(slug: string, file: string, text: string, pass: Co
   const prefix = getPassPrefix(slug, file);
   const old = readStoredJson<FileBackup>(prefix + formatPassName(pass));
   if (old && old.text !== text) addBackup(slug, file, old.text, old.reason);
-  const backup: FileBackup = { text, time: Date.now(), reason: describeCodePass(pass), isPass: true };
+  const backup: FileBackup = { text, time: Date.now(), reason: describeCodePass(pass) };
   if (!writeStored(prefix + formatPassName(pass), backup)) return false;
   const names = listStoredKeys(prefix).map((key) => key.slice(prefix.length));
   for (const name of listSuperseded(pass, names)) removeStored(prefix + name);

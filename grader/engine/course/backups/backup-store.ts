@@ -19,8 +19,6 @@ export interface FileBackup {
   readonly time: number;
   /** A phrase such as "before the reset". */
   readonly reason: string;
-  /** Marks code that passed, which no number of other backups displaces. */
-  readonly isPass?: true;
   /** In a browser, the reason of a backup of the same text that had passed, which may be gone by now. */
   readonly passed?: string | undefined;
   /** For a backup on disk, the hash by which `findBackup` knows its bytes. Files with the same text can differ in those. */
@@ -74,12 +72,7 @@ export function readBackups(root: string, path: string): FileBackup[] {
     const content = { text: decodeText(bytes), checksum: hashBytes(bytes) };
     const pass = parsePassName(name);
     if (pass)
-      return {
-        ...content,
-        time: statSync(join(parent, name, path)).mtimeMs,
-        reason: describeCodePass(pass),
-        isPass: true,
-      };
+      return { ...content, time: statSync(join(parent, name, path)).mtimeMs, reason: describeCodePass(pass) };
     const reason =
       readBytes(join(parent, name, reasonFile))
         ?.toString()

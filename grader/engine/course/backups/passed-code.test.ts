@@ -29,13 +29,13 @@ test("on disk, no pass deletes an earlier one", () => {
   writePassedFile(root, path, "other part", { part: "90.2", step: 1 });
   for (const text of ["first", "first", "second"]) writePassedFile(root, path, text, { part: "90.1" });
   writePassedFile(root, path, "again", { part: "90.1", step: 2 });
-  const backups = readBackups(root, path).map(({ text, reason, isPass }) => [text, reason, isPass]);
+  const backups = readBackups(root, path).map(({ text, reason }) => [text, reason]);
   expect(backups.sort()).toEqual([
-    ["again", "passed step 2 of 90.1", true],
-    ["first", "passed 90.1", undefined],
-    ["other part", "passed step 1 of 90.2", true],
-    ["second", "passed 90.1", true],
-    ["step", "passed step 1 of 90.1", true],
+    ["again", "passed step 2 of 90.1"],
+    ["first", "passed 90.1"],
+    ["other part", "passed step 1 of 90.2"],
+    ["second", "passed 90.1"],
+    ["step", "passed step 1 of 90.1"],
   ]);
 });
 
