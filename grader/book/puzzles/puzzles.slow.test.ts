@@ -43,7 +43,7 @@ async function beatAcceptedRepair(page: Page, original: string): Promise<void> {
     await page.locator(".gauge", { hasText: String(i + 1) }).waitFor();
   }
   await page.locator(".puzzle-verdict.is-bad", { hasText: "You found this attack yourself" }).waitFor();
-  await expect.poll(readProgress).toContain('"attack"');
+  await expect.poll(readProgress).toContain('"isRepaired":false');
   await page.locator(".cm-content").focus();
   await checkCode(page, `${text}// Again.`, /network wins.*It takes/);
 }

@@ -4,6 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { listRepairBackups } from "#engine/progress/merge-records.ts";
 import type { SearchProgress } from "#lib/explore";
 import { formatMoves } from "#lib/harness";
+import { hashString } from "#lib/random";
 import type { RepairVerdict } from "#puzzles/check-repair.ts";
 import { stageSeed } from "#puzzles/puzzle-game.ts";
 import { isRepairSaved, onProgress, readProgress, updateProgress } from "../client/progress-store.ts";
@@ -68,7 +69,8 @@ export function useRepair(source: PuzzleSource, game: PositionModel, playback: P
   const loaded = useRef<LoadedRepair | undefined>(undefined);
   const conclude = (text: string, verdict: RepairVerdict, attack?: string) => {
     setCheck({ text, state: "done", verdict });
-    updateProgress({ type: "repair-checked", id: figure, attack, isRepaired: verdict.outcome === "holds" });
+    const isRepaired = verdict.outcome === "holds";
+    updateProgress({ type: "repair-checked", id: figure, codeHash: hashString(text), attack, isRepaired });
   };
   // The reader may find an attack that the check misses. It overrules the verdict, and later checks try it first.
   useLayoutEffect(() => {

@@ -33,7 +33,13 @@ export type LearnerEvent = {
   | { type: "quiz-answered"; id: string; isRight: boolean; day: string }
   | { type: "puzzle-won"; id: string; moves: number }
   | { type: "repair-edited"; id: string; repair: ProgressRecord["repairs"][string] }
-  | { type: "repair-checked"; id: string; isRepaired: boolean; attack?: string | undefined }
+  | {
+      type: "repair-checked";
+      id: string;
+      codeHash?: number;
+      isRepaired: boolean;
+      attack?: string | undefined;
+    }
   | { type: "imported"; progress: ProgressRecord }
   | { type: "notice-added"; notice: string }
   | { type: "notice-dismissed" }
@@ -251,9 +257,11 @@ function moveToStep(draft: ProgressRecord, part: string, movedTo: StepChoice, ti
 
 function addRepairCheck(
   { puzzles }: ProgressRecord,
-  { id, isRepaired, attack }: Extract<LearnerEvent, { type: "repair-checked" }>,
+  { id, codeHash, isRepaired, attack }: Extract<LearnerEvent, { type: "repair-checked" }>,
 ): void {
-  if (!puzzles[id]?.isRepaired) patch(puzzles, id, { isRepaired });
+  const isRefuted = attack && codeHash !== undefined && codeHash === puzzles[id]?.repairHash;
+  if (!puzzles[id]?.isRepaired || isRefuted)
+    patch(puzzles, id, { isRepaired, repairHash: isRepaired ? codeHash : undefined });
   if (attack) patch(puzzles, id, { attack });
 }
 

@@ -63,7 +63,8 @@ export function mergeRecords(draft: ProgressRecord, other: ProgressRecord): void
     // An attack belongs to the repair that it was made on.
     const isSameRepair = [undefined, other.repairs[id]?.text].includes(repairs[id]?.text);
     puzzles[id] = { ...puzzles[id], ...(isSameRepair && !puzzles[id]?.isRepaired && check) };
-    if (check.isRepaired) puzzles[id] = { ...puzzles[id], isRepaired: true };
+    if (check.isRepaired && !puzzles[id].isRepaired)
+      puzzles[id] = { ...puzzles[id], isRepaired: true, repairHash: check.repairHash };
     if (fewestMoves !== undefined && fewestMoves < (puzzles[id].fewestMoves ?? Infinity))
       puzzles[id] = { ...puzzles[id], fewestMoves };
   }

@@ -185,6 +185,20 @@ describe("the rules", () => {
     const { puzzles } = play(...history, { type: "repair-checked", id: "01/seat", isRepaired: false });
     expect(puzzles["01/seat"]?.isRepaired).toBe(true);
   });
+
+  test("an attack takes a repair away only if it is on the code that earned it, even after an import", () => {
+    const check = { type: "repair-checked", id: "01/seat" } as const;
+    const earned: LearnerEvent[] = [1, 2].map((codeHash) => ({ ...check, codeHash, isRepaired: true }));
+    const imported: LearnerEvent[] = [
+      { type: "repair-edited", id: check.id, repair: { text: "// mine" } },
+      { type: "imported", progress: play(...earned) },
+    ];
+    for (const before of [earned, imported]) {
+      const beat = (codeHash: number) =>
+        play(...before, { ...check, codeHash, isRepaired: false, attack: "deliver 1" }).puzzles[check.id];
+      expect([1, 2, 3].map((codeHash) => beat(codeHash)?.isRepaired)).toEqual([false, true, true]);
+    }
+  });
 });
 
 describe("the file", () => {

@@ -82,8 +82,9 @@ const place = v.object({
 const puzzle = v.object({
   /** It is absent until the first win. */
   fewestMoves: count.optional(),
-  /** Whether a repair has ever held. Like a win, it stays, whatever code is checked later. */
+  /** Whether a repair has held. It stays, unless the learner beats that very code, whose hash is `repairHash`. */
   isRepaired: v.boolean().optional(),
+  repairHash: v.number().optional(),
   /** The moves with which the learner has beaten their own repair. */
   attack: dispensable(v.string()),
 });
