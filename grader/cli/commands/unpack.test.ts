@@ -212,6 +212,16 @@ test("keeps every byte of a file, whatever its encoding", async () => {
     expect(readFileSync(join(target, path))).toEqual(bytes);
 });
 
+test.each([
+  ["CRLF", Buffer.from("// mine\r\n"), "// mine\n"],
+  ["UTF-16", Buffer.from("\ufeff// é\n", "utf16le"), "// é\n"],
+  ["Windows-1252", Buffer.from("// é\n", "latin1"), "// \ufffd\n"],
+])("a file in %s keeps its bytes if the archive has the same text", async (_, bytes, text) => {
+  writeFileSync(join(target, add), bytes);
+  expect(await unpack(zip({ [add]: text }))).toContain("Unpacked 0 changed files");
+  expect(readFileSync(join(target, add))).toEqual(bytes);
+});
+
 describe("work as people bring it", () => {
   const progress = JSON.stringify({ hints: { "90.1": ["seen"] } });
   const packed = { [add]: passing, ".workbook/archived-progress.json": progress };

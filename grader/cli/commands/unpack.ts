@@ -1,7 +1,6 @@
 import { existsSync } from "node:fs";
 import { join, posix, resolve } from "node:path";
 import { findTarget } from "#engine/compiler/targets.ts";
-import { readBytes } from "#engine/course/backups/backup-store.ts";
 import { replaceFiles } from "#engine/course/backups/learner-files.ts";
 import { changeWorkbook } from "#engine/course/backups/workbook-lock.ts";
 import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
@@ -57,9 +56,8 @@ export async function unpackArchive(root: string, location: string, ask?: AskLea
   const read = (path: string) => (existsSync(join(root, path)) ? readTextFile(join(root, path)) : undefined);
   const changes = new Map(
     [...files]
-      .filter(([path, bytes]) => !readBytes(join(root, path))?.equals(bytes))
       .map(([path, bytes]) => [path, decodeWorkFile(bytes) as string] as const)
-      .filter(([path, text]) => !isUntouchedStub(root, path, text)),
+      .filter(([path, text]) => text !== read(path) && !isUntouchedStub(root, path, text)),
   );
   const kept = await findCodeToKeep(root, changes, progress, ask);
   for (const path of kept.paths) changes.delete(path);
