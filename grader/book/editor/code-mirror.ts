@@ -23,7 +23,7 @@ import { lineMarks, setLineMarks } from "./line-marks.ts";
 import type { StepRule } from "./steps/step-rules.ts";
 import { foldRules, ruleFolding, showStepStart } from "./steps/step-view.ts";
 import { tabKey } from "./tab-key.ts";
-import { applyOutsideText, undoHistory } from "./undo-history.ts";
+import { applyOutsideText, clearUndoHistory, undoHistory } from "./undo-history.ts";
 
 /** The label of the keyboard shortcut for grading on this platform. */
 export const gradeShortcut = `${isApple ? "⌘" : "Ctrl+"}Enter`;
@@ -210,6 +210,10 @@ export class CodeEditor {
   goToNextError(): void {
     this.focus();
     nextDiagnostic(this.#view);
+  }
+
+  clearUndoHistory(): void {
+    clearUndoHistory(this.#view);
   }
 
   openSearch(): void {

@@ -228,6 +228,7 @@ export function useCodeEditor(
     const { place, references } = latest.current.navigation;
     const text = references[place.file] ?? workspace.text(place.file);
     editor.current?.show(place.file, text, !workspace.files.includes(place.file));
+    if (workspace.replaced.delete(place.file)) editor.current?.clearUndoHistory();
   };
   const reload = () => {
     rerender();

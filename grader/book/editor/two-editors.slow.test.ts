@@ -76,6 +76,7 @@ const forms = [
   (name: string, arg: string) => `  ${name}('${arg}', 10)`,
   (name: string, arg: string) => `  // ${name} ${arg}`,
   (name: string, arg: string) => `    const ${name} = ${arg}.length;`,
+  (name: string) => `  return ${name};`,
 ];
 const steps = <Kind extends string>(...kinds: Kind[]) =>
   fc.array(
@@ -158,7 +159,12 @@ test("the book warns while a stale buffer has dropped some typing, and never abo
         book.saveElsewhere(`${current}${theirs}\n`);
       } else if (kind === "format") book.saveElsewhere(format(current));
       else if (kind === "change")
-        book.saveElsewhere(current.replaceAll(" 10", ` ${choice}`).replaceAll(".length", ".size"));
+        book.saveElsewhere(
+          current
+            .replaceAll(" 10", ` ${choice}`)
+            .replaceAll(".length", ".size")
+            .replaceAll("return ", "return not"),
+        );
       else book.saveElsewhere(insertLine(current, theirs, choice));
       if (book.disk !== current) buffers = [];
       expect(book.isWarned).toBe(false);
@@ -174,6 +180,36 @@ test("after a reset, Undo doesn't bring back the stub's line a second time", () 
   book.saveElsewhere(stub);
   book.run(undo);
   expect(book.disk).toBe(stub);
+});
+
+test.each(["count();", "(count);", "count,"])(
+  "Undo of a later line leaves the %s that another editor made of an earlier one",
+  (changed) => {
+    const book = new Workbench();
+    book.type("  const n = count;", 2, true);
+    book.saveElsewhere(book.disk.replace("Adds.", "Adds one."));
+    const expected = book.disk.replace("count;", changed);
+    book.type("  later();", 3, true);
+    book.saveElsewhere(book.disk.replace("count;", changed));
+    book.run(undo);
+    expect(book.disk).toBe(expected);
+  },
+);
+
+test("Undo doesn't insert deleted text a second time once a save from elsewhere has brought it back", async () => {
+  const offset = fc.nat(stub.length);
+  const property = fc.property(offset, offset, fc.boolean(), (a, b, hasTyping) => {
+    const changes = { from: Math.min(a, b), to: Math.max(a, b) };
+    fc.pre(/\w/.test(stub.slice(changes.from, changes.to)));
+    const book = new Workbench();
+    if (hasTyping) book.save(book.state.update({ changes: { from: stub.length, insert: "mine();\n" } }));
+    const whole = book.disk;
+    book.save(book.state.update({ changes, annotations: isolateHistory.of("full") }));
+    book.saveElsewhere(whole);
+    book.run(undo);
+    expect(book.disk).toBe(whole);
+  });
+  await fc.assert(property, options);
 });
 
 test("the changes between any two texts turn one into the other", async () => {

@@ -1,14 +1,15 @@
 /* An undo history that has only what was typed in this editor, whatever else changes its text. */
-import { history } from "@codemirror/commands";
+import { history, historyField, isolateHistory, undo } from "@codemirror/commands";
 import {
-  ChangeSet,
+  type ChangeSet,
   Compartment,
-  type EditorState,
+  EditorState,
   type Extension,
   StateField,
   Transaction,
   type TransactionSpec,
 } from "@codemirror/state";
+import { normalizeLayout } from "#engine/course/backups/overwritten.ts";
 import { isLayout, listTextChanges, type TextChange } from "./text-changes.ts";
 
 /** A string as long as the text, with "t" for each character that was typed here and "-" for any other. */
@@ -27,41 +28,99 @@ const typedMask = StateField.define<string>({
   },
 });
 
+/** The lines from which something was deleted here, as they were before that. */
+const deletedLines = StateField.define<readonly string[]>({
+  create: () => [],
+  update(lines, transaction) {
+    const { doc } = transaction.startState;
+    if (!transaction.docChanged || transaction.annotation(Transaction.remote)) return lines;
+    const added: string[] = [];
+    transaction.changes.iterChangedRanges((from, to) => {
+      if (from < to) added.push(...doc.iterLines(doc.lineAt(from).number, doc.lineAt(to).number + 1));
+    });
+    return [...new Set([...lines, ...added.map(normalizeLayout).filter(Boolean)])];
+  },
+});
+
 const historySlot = new Compartment();
 
 /** Takes the place of CodeMirror's `history`. */
-export const undoHistory: Extension = [typedMask, historySlot.of(history())];
+export const undoHistory: Extension = [typedMask, historySlot.of([history(), deletedLines])];
+
+/** An editor's view, or anything that acts like one. */
+type Editor = { readonly state: EditorState; dispatch(spec: TransactionSpec): void };
+
+/** Leaves nothing to undo or redo. */
+export function clearUndoHistory(editor: Editor): void {
+  for (const extension of [[], [history(), deletedLines]])
+    editor.dispatch({ effects: historySlot.reconfigure(extension) });
+}
 
 /** Brings an editor to a text that came from elsewhere, by small edits that Undo leaves alone. They are marked as remote. */
-export function applyOutsideText(
-  editor: { readonly state: EditorState; dispatch(spec: TransactionSpec): void },
-  text: string,
-): void {
-  const before = editor.state.doc.toString();
-  const mask = editor.state.field(typedMask);
-  const all = listTextChanges(before, editor.state.toText(text).toString());
+export function applyOutsideText(editor: Editor, text: string): void {
+  const { state } = editor;
+  const before = state.doc.toString();
+  const mask = state.field(typedMask);
+  const all = listTextChanges(before, state.toText(text).toString());
   if (all.length === 0) return;
-  const isTyped = (i: number) => mask[i] === "t" && before[i] !== "\n";
-  const isFormatting = ({ from, to, insert }: TextChange) =>
-    isLayout(before.slice(from, to) + insert) &&
-    (isTyped(from - 1) || (isTyped(to) && !insert.endsWith("\n")));
+  const isTyped = (i: number) => mask[i] === "t";
+  const groups = Object.groupBy(all, (change) =>
+    isFormatting(change, before, isTyped) ? "joined" : "others",
+  );
+  const formatting = state.changes(groups.joined);
+  // The past is replayed in a state of its own, so that the editor's cursor, folds and marks stay in place.
+  const past = EditorState.create({ doc: before, extensions: copyHistory(state) });
+  const effects = historySlot.reconfigure([copyHistory(joinEvents(past, formatting)), deletedLines]);
   const remote = Transaction.remote.of(true);
-  // A formatter's quotes must go with the typing that they are part of. This kind of event always joins the latest one.
-  const formatting = ChangeSet.of(all.filter(isFormatting), before.length);
-  editor.dispatch({
-    changes: formatting,
-    annotations: remote,
-    userEvent: "input.type.compose",
-    filter: false,
-  });
-  const others = all
-    .filter((change) => !isFormatting(change))
-    .map((change) => placeLines(change, before, mask));
-  const changes = ChangeSet.of(others, before.length).map(formatting);
+  editor.dispatch({ changes: formatting, annotations: remote, filter: false });
+  editor.dispatch({ effects });
+  const others = groups.others?.map((change) => placeLines(change, before, mask));
+  const changes = state.changes(others).map(formatting);
   editor.dispatch({ changes, annotations: [remote, Transaction.addToHistory.of(false)], filter: false });
-  // If all the typing is gone, as after a reset, Undo could only bring back the text that it replaced, a second time.
-  if (!mask.includes("t") || editor.state.field(typedMask).includes("t")) return;
-  for (const extension of [[], history()]) editor.dispatch({ effects: historySlot.reconfigure(extension) });
+  // If deleted text is back, or all the typing is gone, Undo could only insert what the file already has or doesn't need.
+  const count = (code: string, line: string) => code.split(line).length;
+  const [oldCode = "", newCode = ""] = [before, text].map(normalizeLayout);
+  const isBack = state.field(deletedLines).some((line) => count(newCode, line) > count(oldCode, line));
+  if (isBack || (mask.includes("t") && !editor.state.field(typedMask).includes("t")))
+    clearUndoHistory(editor);
+}
+
+const copyHistory = (state: EditorState) => [history(), historyField.init(() => state.field(historyField))];
+
+/** Returns whether a change is only to the layout of some typing. */
+function isFormatting(
+  { from, to, insert }: TextChange,
+  text: string,
+  isTyped: (i: number) => boolean,
+): boolean {
+  const isInLine = (i: number) => isTyped(i) && text[i] !== "\n";
+  return (
+    isLayout(text.slice(from, to) + insert) &&
+    (isInLine(from - 1) || (isInLine(to) && !insert.endsWith("\n")))
+  );
+}
+
+/** Makes each change a part of the event that typed the text around it, so that no Undo leaves a formatter's quotes behind. */
+function joinEvents(state: EditorState, changes: ChangeSet): EditorState {
+  let undone: Transaction | undefined;
+  if (!changes.empty) undo({ state, dispatch: (transaction) => (undone = transaction) });
+  if (!undone) return state.update({ changes, annotations: Transaction.addToHistory.of(false) }).state;
+  const ranges: [number, number][] = [];
+  undone.changes.iterChangedRanges((from, to) => ranges.push([from, to]));
+  const [inside, outside]: [TextChange[], TextChange[]] = [[], []];
+  const text = state.doc.toString();
+  changes.iterChanges((from, to, _fromB, _toB, inserted) => {
+    const change = { from, to, insert: inserted.toString() };
+    const isInside = ranges.some(
+      ([a, b]) => a <= from && to <= b && isFormatting(change, text, (i) => a <= i && i < b),
+    );
+    (isInside ? inside : outside).push(change);
+  }, true);
+  const earlier = state.changes(outside);
+  const redo = undone.changes.map(earlier).invert(earlier.apply(state.doc));
+  const older = joinEvents(undone.state, earlier.map(undone.changes, true));
+  const replayed = redo.compose(state.changes(inside).map(earlier));
+  return older.update({ changes: replayed, annotations: isolateHistory.of("full") }).state;
 }
 
 /**

@@ -53,6 +53,8 @@ export class WorkspaceFiles {
   readonly slug: string;
   /** Whether there was no room to back up the code of the latest pass. */
   isPassUnsaved = false;
+  /** The files that the reader has replaced as a whole, until the editor has cleared their undo history. */
+  readonly replaced = new Set<string>();
   readonly #stubs: FileContents;
   readonly #storage: FileStorage;
   readonly #saver: FileSaver;
@@ -203,6 +205,7 @@ export class WorkspaceFiles {
   /** Like `replaceAll`, once the reader has agreed. */
   async replaceConfirmed(texts: ReadonlyMap<string, FileVersion>, reason: string): Promise<void> {
     for (const [file, text] of texts) {
+      if (getText(text) !== this.text(file)) this.replaced.add(file);
       if (typeof text !== "string") await this.#saver.restore(file, text, reason);
       if (typeof text !== "string" || text === this.text(file)) continue;
       this.#saver.replace(file, text, reason);
