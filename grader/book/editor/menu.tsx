@@ -64,7 +64,7 @@ function FileCommands({ workspace, file, showPanel }: WorkbenchModel) {
         renderCommand("Import work", "An exported or packed .zip, or .ts files", () => choose(false)),
         renderCommand("Import a folder", "An archive that has been extracted", () => choose(true)),
       ]}
-      {canReset &&
+      {!file.includes("/") &&
         renderCommand(`History of ${file}`, "See and restore earlier versions", () => showPanel("history"))}
       {canReset &&
         renderCommand(`Reset ${file} to its stub`, "Your version is kept in its history", () =>

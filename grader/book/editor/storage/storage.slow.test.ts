@@ -126,6 +126,44 @@ describeBook("the editor never loses work", () => {
     await expectCode(page, "// before the reset");
   });
 
+  test("a file of the reader's own has its history after a reset", async () => {
+    const page = await openEditor();
+    await answerDialogs(page).importFile("helper.ts", "// my helper");
+    await selectFile(page, "helper");
+    await chooseFromMenu(page, /^Reset helper.ts/);
+    await page.getByText("Read-only").waitFor();
+    await restoreVersion(page, /Before the reset/);
+    await expectCode(page, "// my helper");
+  });
+
+  test("a file with invalid bytes is refused, but not one that really has U+FFFD", async () => {
+    const page = await openEditor();
+    const { messages, importFile } = answerDialogs(page);
+    await importFile("server.ts", Buffer.from(`// déjà vu\n${stub}`, "latin1"));
+    expect(messages.at(-1)).toMatch(/^Nothing was imported.*server\.ts.*as UTF-8/);
+    await importFile("server.ts", `// d\ufffdj\n${stub}`);
+    expect(messages.at(-1)).toMatch(/^Imported 1 changed file/);
+  });
+
+  test("Undo changes nothing after a reset or an import", async () => {
+    const page = await openEditor();
+    const { importFile } = answerDialogs(page);
+    const readSaved = () =>
+      page.evaluate(`JSON.parse(localStorage["/course/#work/${slug}/server.ts"] ?? "{}").text`);
+    const undoAndType = async (text: string) => {
+      for (const key of ["z", "End"]) await page.locator(".cm-content").press(`ControlOrMeta+${key}`);
+      await page.keyboard.insertText(text);
+    };
+    for (const key of ["ControlOrMeta+a", "Delete"]) await page.locator(".cm-content").press(key);
+    await chooseFromMenu(page, /^Reset server.ts/);
+    await expectCode(page, "import");
+    await undoAndType("// one");
+    await expect.poll(readSaved, pollOptions).toBe(`${stub}// one`);
+    await importFile("server.ts", `// imported\n${stub}// one`);
+    await undoAndType(" two");
+    await expect.poll(readSaved, pollOptions).toBe(`// imported\n${stub}// one two`);
+  });
+
   test("an archive carries the work of every chapter and its ticks to another browser", async () => {
     const upload = async (page: Page, buffer: Buffer) => {
       const dialog = page.waitForEvent("dialog").then((shown) => shown.accept().then(() => shown.message()));

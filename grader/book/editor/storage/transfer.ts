@@ -1,4 +1,5 @@
 /* Exports and imports the reader's work, as an archive that `npm run pack` and `npm run unpack` use too. */
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 import { loadStubs } from "#book/client/code-check.ts";
 import { course } from "#book/client/course-path.ts";
 import { isLocalServer } from "#book/client/local-api.ts";
@@ -95,6 +96,7 @@ async function planImport(slug: string, uploads: readonly File[]) {
   // Each entry of the progress is stored under a longer key than it has in the archive.
   let length = 3 * JSON.stringify(progress ?? {}).length;
   for (const [path, bytes] of files) {
+    assertUnicode(path, bytes);
     const text = decodeWorkFile(bytes) as string;
     const [, folder = "", file = ""] = /^exercises\/(?:([^/]+)\/)?(.*)$/.exec(path) ?? [];
     const workspace = await WorkspaceFiles.open(folder);
@@ -113,6 +115,15 @@ async function planImport(slug: string, uploads: readonly File[]) {
       "Your browser's storage for this site has no room for it. In a clone, use npm run unpack.",
     );
   return { changes, skipped, progress };
+}
+
+/** The browser stores text, so it would lose any bytes that aren't valid. */
+function assertUnicode(path: string, bytes: Uint8Array): void {
+  try {
+    new TextDecoder(getBOMEncoding(bytes) ?? "utf-8", { fatal: true }).decode(bytes);
+  } catch {
+    throw new Error(`${path} isn't Unicode text. Save it as UTF-8, and try again.`);
+  }
 }
 
 function hasRoom(length: number): boolean {
