@@ -107,7 +107,8 @@ function joinEvents(state: EditorState, changes: ChangeSet): EditorState {
   if (!undone) return state.update({ changes, annotations: Transaction.addToHistory.of(false) }).state;
   const ranges: [number, number][] = [];
   undone.changes.iterChangedRanges((from, to) => ranges.push([from, to]));
-  const [inside, outside]: [TextChange[], TextChange[]] = [[], []];
+  const inside: TextChange[] = [];
+  const outside: TextChange[] = [];
   const text = state.doc.toString();
   changes.iterChanges((from, to, _fromB, _toB, inserted) => {
     const change = { from, to, insert: inserted.toString() };

@@ -17,7 +17,7 @@ const placeholders = {
 const otherDatabaseNotice = `Your earlier database ran on our solution, and is kept unchanged in this browser. ${
   hasOurCode
     ? "To go back to it, press Start over, which erases this one, and reload."
-    : "This edition of the book lacks that solution, so you can go back to it only once the site is built with --with-solution. If you have saved another by then, you must erase that one first."
+    : "This edition lacks that solution. To go back, the site must be built with --with-solution, and any newer database erased."
 }`;
 
 function InputLine({ user, text }: ConsoleInput) {
