@@ -41,6 +41,29 @@ describe("Step 3: Abort", () => {
   });
 });
 
+/** Leaves one commit unacknowledged, while others keep starting and finishing. They must not postpone its Commit for good. */
+function checkSteadyLoad(): void {
+  const config = { retryMs: 1000, voteTimeoutMs: 2500 };
+  checkCoordinator(
+    work,
+    { faults: "network", hasInquiries: false, config, peerCount: 2 },
+    1,
+    (c, _, node) => {
+      const [silent, healthy] = c.peers as [string, string];
+      const commit = (peer: string) => {
+        c.submit([peer]);
+        node.settle();
+        const id = c.ids.at(-1) as string;
+        c.vote(id, peer, true);
+        node.settle();
+        return id;
+      };
+      commit(silent);
+      node.runBusy(() => c.ack(commit(healthy), healthy));
+    },
+  );
+}
+
 describe("Step 4: Retransmit", () => {
   test("the coordinator counts votes and times out correctly without faults", () =>
     checkCoordinator(work, { faults: "none", hasInquiries: false }, 20));
@@ -55,6 +78,7 @@ describe("Step 4: Retransmit", () => {
     checkUnanimity(work, { hasAcks: true });
     checkManyTransactions(work, false, "network");
     checkOldCommit(work);
+    checkSteadyLoad();
   });
 });
 

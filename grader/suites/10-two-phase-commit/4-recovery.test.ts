@@ -19,6 +19,16 @@ function checkRestart(accountCount: number): void {
   });
 }
 
+/** Leaves one transaction in doubt, while others keep starting and finishing. They must not postpone its inquiries for good. */
+function checkSteadyLoad(): void {
+  const options = { faults: "network", asks: "coordinator", accountCount: 2, retryMs: 1000 } as const;
+  checkParticipant(work, options, 1, (p1, _, node) => {
+    const [locked, free] = p1.accounts as [string, string];
+    p1.prepare(p1.create([{ op: "read", account: locked }]));
+    node.runBusy(() => p1.runTransaction([{ op: "read", account: free }], "commit"));
+  });
+}
+
 describe("Step 1: Ask the coordinator", () => {
   test("an in-doubt participant keeps inquiring, for as long as it takes", () => {
     checkParticipant(work, { faults: "network", asks: "coordinator", retryMs: 200 }, 1, (p1, _, node) => {
@@ -26,6 +36,7 @@ describe("Step 1: Ask the coordinator", () => {
       node.runOutage(1200 * p1.config.retryMs);
     });
     checkOldDoubt(work, { asksPeers: false });
+    checkSteadyLoad();
   });
 
   test("a participant recovers every in-doubt transaction by asking its coordinator", () => {
