@@ -124,11 +124,10 @@ export class ControllerModel
 
   /** Sends requests more often than `retryMs`, which must not postpone the controller's retransmissions. */
   #poll(): void {
-    for (let i = 0; i < 6; i++) {
+    this.node.runBusy(() => {
       this.node.deliver(app, this.#drawMove());
       this.node.deliver("c1", { type: "GetMap" });
-      this.node.runOutage(this.timeScaleMs / 2);
-    }
+    });
   }
 
   onPeerReceive(peer: NodeId, request: ControllerMessage): void {
