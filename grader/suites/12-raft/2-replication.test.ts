@@ -17,6 +17,7 @@ import { checkReplicationLife } from "./directed/long-life.ts";
 import {
   followLongLog,
   inheritLongLog,
+  leadReturningFollower,
   leadThroughLongOutage,
   repairLongDivergence,
 } from "./directed/long-logs.ts";
@@ -189,6 +190,7 @@ describe("The whole part", () => {
       model.actions.becomeLeader();
       leadThroughLongOutage(model);
     });
+    checkServerRun(work, options, 1, leadReturningFollower);
   });
 
   test("all servers apply the commands in the same order (§5.3)", () => {

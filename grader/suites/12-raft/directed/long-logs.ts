@@ -69,6 +69,22 @@ export function leadThroughLongOutage({ actions, state }: RaftServerModel): void
   actions.catchUp();
 }
 
+/** Has one follower miss many heartbeats and then answer every one, so that a leader that has backed off must speed up again. */
+export function leadReturningFollower({ actions, state, peers }: RaftServerModel): void {
+  const { node, config } = state;
+  const { inFlight } = node.network;
+  actions.becomeLeader();
+  actions.catchUp();
+  node.noteFault(`can't reach ${peers[0]} for a while`);
+  const endMs = node.nowMs + 40 * config.heartbeatMs;
+  // This runs before each delivery.
+  node.runHealthy(endMs - node.nowMs, () => {
+    inFlight.splice(0, inFlight.length, ...inFlight.filter(({ to }) => to !== peers[0]));
+    return node.nowMs >= endMs;
+  });
+  node.runHealthy(300 * config.heartbeatMs);
+}
+
 /** Has the server accept many commands while nobody replies, and then send them in batches. */
 export function replicateBacklog({ actions, state }: RaftServerModel): void {
   const { node } = state;

@@ -24,6 +24,9 @@ interface DueRequest {
   readonly index?: number;
 }
 
+/** The prompt replies to heartbeats, in a row, after which even a backoff that shrinks gradually must be over. */
+const recoveryReplyCount = 10;
+
 /** A leader's knowledge of one other server in one term, and the rules for when and what it sends that server. */
 export class FollowerProgress {
   /** The highest index that the server has acknowledged, including recent replies. */
@@ -44,9 +47,10 @@ export class FollowerProgress {
   #lateDue: DueRequest | undefined;
   #lastRequest: AppendEntries | InstallSnapshot | undefined;
   #isAwaitingReply = false;
-  /** The time of the oldest unanswered request, and whether any in this term has waited long enough to start a backoff. */
+  /** The time of the oldest unanswered request. */
   #askedMs = 0;
-  #hasBeenSilent = false;
+  /** Set once a request has waited long enough to start a backoff. It counts the prompt replies to heartbeats since then. */
+  #silence: { replyCount: number; lastMs: number } | undefined;
   #wasRejected = false;
   /** The last time at which the leader had a reason to send more than heartbeats, and its requests since then. */
   #busyMs = 0;
@@ -121,7 +125,7 @@ export class FollowerProgress {
       `${isHeartbeat ? `within heartbeatMs = ${withinMs} ms` : "right away"}, got none in ${elapsedMs} ms`;
     // A member that is answering will soon start an election. One that has been silent may be down, so the leader may back off.
     const isHarmful =
-      !this.#isAwaitingReply && !this.#hasBeenSilent && elapsedMs > state.config.electionMinMs - 3 * lagMs;
+      !this.#isAwaitingReply && !this.#silence && elapsedMs > state.config.electionMinMs - 3 * lagMs;
     if (!isHeartbeat || isHarmful) fail(anomaly, text);
     if (state.setup.gradesMinorRules) failPace(anomaly, text);
     if (due === this.#lateDue) return;
@@ -143,6 +147,7 @@ export class FollowerProgress {
     const lastSent =
       last?.type === "InstallSnapshot" ? last.snapshot.lastIncludedIndex : last && getEndIndex(last);
     if (lastSent !== undefined && matchIndex >= Math.max(lastSent, this.maxMatch)) {
+      if (this.#isAwaitingReply) this.#noteRecovery();
       this.#isAwaitingReply = false;
       const isBehind = matchIndex < lastIndex && matchIndex >= state.log.base;
       if (state.setup.has.batching && isBehind && matchIndex > this.maxMatch)
@@ -155,7 +160,18 @@ export class FollowerProgress {
 
   #noteSilence(): void {
     const { node, config } = this.#state;
-    this.#hasBeenSilent ||= this.#isAwaitingReply && node.nowMs - this.#askedMs >= config.heartbeatMs / 2;
+    if (this.#isAwaitingReply && node.nowMs - this.#askedMs >= config.heartbeatMs / 2)
+      this.#silence = { replyCount: 0, lastMs: node.nowMs };
+  }
+
+  /** Counts only heartbeats, since new entries or a burst of requests may go out while the timer still has its long delay. */
+  #noteRecovery(): void {
+    const { node, config } = this.#state;
+    const silence = this.#silence;
+    const isHeartbeat = this.#lastRequest?.type === "AppendEntries" && this.#lastRequest.entries.length === 0;
+    if (!silence || !isHeartbeat || node.nowMs - silence.lastMs < config.heartbeatMs / 2) return;
+    silence.lastMs = node.nowMs;
+    if (++silence.replyCount === recoveryReplyCount) this.#silence = undefined;
   }
 
   #onRejection(hintIndex: number): boolean {
