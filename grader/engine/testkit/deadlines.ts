@@ -79,9 +79,13 @@ export class Deadlines {
   }
 }
 
-/** Returns how late a node may be with something that is due every `paceMs`, before it counts as having given up. */
-export function getGraceMs(paceMs: number): number {
-  return Math.max(60_000, 100 * paceMs);
+/**
+ * Returns how late a node may be with something that is due every `paceMs`, before it counts as having given up.
+ *
+ * @param elapsedMs The age of an operation whose timeout is the only limit on a delay that keeps doubling.
+ */
+export function getGraceMs(paceMs: number, elapsedMs = 0): number {
+  return Math.max(60_000, 100 * paceMs, 2 * elapsedMs);
 }
 
 /**
@@ -106,9 +110,9 @@ type PacedNode = (Timers | { readonly harness: Timers }) & { advance(ms: number)
  * @example
  * assertThat(awaitPace(node, retryMs, () => countCommits() > 1), anomalies.abandonedCommit, "c never resent its Commit");
  */
-export function awaitPace(node: PacedNode, paceMs: number, isMet: () => boolean): boolean {
+export function awaitPace(node: PacedNode, paceMs: number, isMet: () => boolean, elapsedMs = 0): boolean {
   const harness = "harness" in node ? node.harness : node;
-  const untilMs = harness.nowMs + paceMs + getGraceMs(paceMs);
+  const untilMs = harness.nowMs + paceMs + getGraceMs(paceMs, elapsedMs);
   while (!isMet() && harness.nowMs < untilMs)
     node.advance(Math.max(0, Math.min(harness.nextTimerMs, untilMs) - harness.nowMs));
   return isMet();

@@ -41,11 +41,12 @@ function checkSilentShard(gradesMinorRules = false): void {
 /** Leaves a Select unanswered for many retries. At first, other queries keep starting and finishing. */
 function checkRetries(): void {
   const retryMs = 50;
+  const deadlineMs = 50 * getGraceMs(retryMs);
   const table = { name: vary("orders"), shardKey: "id" };
   const r1 = new LargeRun<RouterMessage>({
     self: "r1",
     peers: ["s1", "s2"],
-    createNode: () => new exercise.Router({ table, retryMs, deadlineMs: 50 * getGraceMs(retryMs) }),
+    createNode: () => new exercise.Router({ table, retryMs, deadlineMs }),
     respond: (shard, { seq }) => (shard === "s2" ? { type: "Rows", seq, rows: [] } : undefined),
   });
   const submit = (seq: number, shard: string) =>
@@ -61,13 +62,15 @@ function checkRetries(): void {
   for (let attempt = 1; attempt <= 30; attempt++) {
     const count = countSelects();
     const startMs = r1.nowMs;
+    const graceMs = getGraceMs(retryMs, startMs);
+    if (startMs + graceMs >= deadlineMs) return;
     const isRetried = () => countSelects() > count;
-    for (let seq = 2; attempt === 1 && seq < 200 && !isRetried(); seq++) {
+    for (let seq = 2; attempt === 1 && r1.nowMs - startMs < graceMs && !isRetried(); seq++) {
       submit(seq, "s2");
       r1.runHealthy(retryMs / 2);
     }
     assertThat(
-      attempt === 1 ? isRetried() : r1.runHealthy(getGraceMs(retryMs), isRetried),
+      attempt === 1 ? isRetried() : r1.runHealthy(graceMs, isRetried),
       anomalies.missingSelect.of(1, "s1"),
       `s1 hasn't replied to attempt ${attempt} at query 1${attempt === 1 ? ", while other queries came and went" : ""}. ` +
         `Expected another Select after retryMs (${retryMs} ms), but r1 sent none in ${r1.nowMs - startMs} ms`,

@@ -54,6 +54,7 @@ describe("Step 2: Retries and deadlines", () => {
         g1.clearSent();
         g1.clockErrorMs -= count === 6 ? 3_600_000 : 0;
         const startMs = g1.nowMs;
+        if (startMs + config.retryMs + getGraceMs(config.retryMs, startMs) >= config.deadlineMs) break;
         const isRetried = () =>
           g1.sent.some(({ message }) => "key" in message && message.key === request.key);
         // Other requests come for a while, and must not postpone the retry.
@@ -62,7 +63,7 @@ describe("Step 2: Retries and deadlines", () => {
           g1.advance(config.retryMs / 2);
         }
         assertThat(
-          isRetried() || (count > 1 && awaitPace(g1, config.retryMs, isRetried)),
+          isRetried() || (count > 1 && awaitPace(g1, config.retryMs, isRetried, startMs)),
           anomalies.missingRetry.citing({ opId }).of(request.key),
           `no replica answered attempt ${count} at a ${type} of ${request.key}. ` +
             `Expected another after ${config.retryMs} ms, got none in ${g1.nowMs - startMs} ms`,
