@@ -206,28 +206,39 @@ export function checkDuplicates(work: Exercise): void {
  * must not postpone the retries for good.
  */
 export function checkRetries(work: Exercise): void {
-  const x = vary("x");
-  for (const type of ["Get", "Put"] as const) {
-    const n6 = startNode(work);
-    const id = n6.submit(type, x, "v1");
-    const phases = type === "Get" ? (["ReplicaRead"] as const) : (["ReplicaRead", "ReplicaWrite"] as const);
-    for (const phase of phases) {
-      n6.answer(["n2"], phase, x);
-      const situation = `only n2 has answered the ${phase} of n6's ${type} of ${x}`;
-      for (let i = 0; i < 8; i++) assertRetried(n6, ["n1", "n3"], phase, x, situation);
-      assertOneVersion(n6, situation);
-      n6.answer(["n3"], phase, x);
-    }
-    assertOneReply(
-      n6,
-      x,
-      `W = R = 2. n2 answered n6's ${type} of ${x} promptly, and n3 many retries later`,
-      id,
-    );
-  }
+  for (const type of ["Get", "Put"] as const) checkRetriesOf(work, type);
 }
 
-/** Waits until each of `peers` has been sent another request about `key`, while Gets of another key start and finish. */
+function checkRetriesOf(work: Exercise, type: "Get" | "Put"): void {
+  const x = vary("x");
+  const n6 = startNode(work);
+  const id = n6.submit(type, x, "v1");
+  const phases = type === "Get" ? (["ReplicaRead"] as const) : (["ReplicaRead", "ReplicaWrite"] as const);
+  for (const phase of phases) {
+    n6.answer(["n2"], phase, x);
+    const situation = `only n2 has answered the ${phase} of n6's ${type} of ${x}`;
+    for (let i = 0; i < 8; i++) assertRetried(n6, ["n1", "n3"], phase, x, situation);
+    assertOneVersion(n6, situation);
+    if (mayTimeOutBeforeRetry(n6)) return;
+    n6.answer(["n3"], phase, x);
+  }
+  assertOneReply(
+    n6,
+    x,
+    `W = R = 2. n2 answered n6's ${type} of ${x} promptly, and n3 many retries later`,
+    id,
+  );
+}
+
+/** Returns whether an operation that began with the run may have backed off so far that its timeout comes first. */
+function mayTimeOutBeforeRetry({ node: { nowMs } }: ReplicaHarness): boolean {
+  return nowMs + getGraceMs(retryMs, nowMs) >= patientTimeoutMs;
+}
+
+/**
+ * Waits until each of `peers` has been sent another request about `key`, while Gets of another key start and finish. It
+ * doesn't wait for a retry that could come after the timeout.
+ */
 export function assertRetried(
   node: ReplicaHarness,
   peers: readonly NodeId[],
@@ -235,13 +246,16 @@ export function assertRetried(
   key: string,
   situation: string,
 ): void {
+  if (mayTimeOutBeforeRetry(node)) return;
   const startMs = node.node.nowMs;
   const silent = new Set(peers);
   const other = vary("y");
-  while (silent.size > 0 && node.node.nowMs - startMs <= getGraceMs(retryMs)) {
+  // The Gets thin out as the run gets older, or a node that keeps doubling its delay would get tens of thousands.
+  const gapMs = Math.max(retryMs / 2, Math.floor(startMs / 100));
+  while (silent.size > 0 && node.node.nowMs - startMs <= getGraceMs(retryMs, startMs)) {
     const sentCount = node.allSent.length;
     node.submit("Get", other);
-    node.advance(retryMs / 2);
+    node.advance(gapMs);
     for (const { to, message } of node.allSent.slice(sentCount)) {
       if (message.type === type && message.key === key) silent.delete(to);
       if (message.type === "ReplicaRead" && message.key === other && to !== node.self)
@@ -280,6 +294,8 @@ export function checkTimeouts(work: Exercise, { gradesMinorRules = false } = {})
     const id = n6.submit(type, x, "v1");
     n6.answer(readers, "ReplicaRead");
     n6.answer(ackers, "ReplicaWrite");
+    // A node that backs off may not have reached these replicas before its timeout.
+    if (n6.node.nowMs >= timeoutMs) continue;
     const acks = type === "Put" ? `, and acknowledged by ${ackers.join(" and ") || "nobody"}` : "";
     const situation = `W = R = 2, and timeoutMs is ${timeoutMs}. n6's ${type} was answered by ${joinWords(readers, "and")}${acks}`;
     n6.advance(timeoutMs - 1 - n6.node.nowMs);

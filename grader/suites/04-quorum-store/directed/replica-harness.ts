@@ -32,6 +32,8 @@ export class ReplicaHarness extends RestartableHarness<Message> {
   readonly #peerRows = new Map<string, Row>();
   /** The position in `allSent` of the first message that has been neither delivered nor dropped. */
   #firstInFlight = 0;
+  /** The position in `allSent` at the latest client request, unless the node has restarted since. */
+  #submitPosition: number | undefined;
   #id = 0;
   #probeCount = 0;
 
@@ -44,6 +46,7 @@ export class ReplicaHarness extends RestartableHarness<Message> {
   /** The application restarts too, and numbers its requests from 1 again. */
   protected override onRestart(sent: readonly Sent[]): void {
     this.#id = 0;
+    this.#submitPosition = undefined;
     this.#route(sent);
   }
 
@@ -54,6 +57,7 @@ export class ReplicaHarness extends RestartableHarness<Message> {
   /** Sends a client request, and returns its ID. */
   submit(type: "Put" | "Get" | "Delete", key: string, value = ""): number {
     const id = ++this.#id;
+    this.#submitPosition = this.allSent.length;
     this.receive(app, type === "Put" ? { type, id, key, value } : { type, id, key });
     return id;
   }
@@ -64,7 +68,7 @@ export class ReplicaHarness extends RestartableHarness<Message> {
   }
 
   advance(ms: number): void {
-    const untilMs = this.node.nowMs + ms;
+    const untilMs = this.node.nowMs + Math.max(0, ms);
     // Stop at every timer, so that the node's messages to itself aren't delayed. After a pause, some are overdue.
     while (this.node.nextTimerMs <= untilMs)
       this.#route(this.node.advance(Math.max(0, this.node.nextTimerMs - this.node.nowMs)));
@@ -98,11 +102,21 @@ export class ReplicaHarness extends RestartableHarness<Message> {
    */
   answer(peers: readonly NodeId[], type: "ReplicaRead" | "ReplicaWrite", key?: string): void {
     this.advance(baseConfig.retryMs + slackMs);
+    this.awaitRetry(() => !this.#owesRequest(peers, type));
     for (const peer of peers) {
       const request = this.listSent(type, peer).findLast((sent) => sent.key === (key ?? sent.key));
       if (request) this.#respond(peer, request);
     }
     this.advance(slackMs);
+  }
+
+  /** Returns whether the latest operation is in a phase that has yet to reach one of `peers`, as its first retry will. */
+  #owesRequest(peers: readonly NodeId[], type: "ReplicaRead" | "ReplicaWrite"): boolean {
+    if (this.#submitPosition === undefined) return false;
+    const sent = this.allSent.slice(this.#submitPosition);
+    if (sent.some(({ to, message }) => to === app && (message as Reply).id === this.#id)) return false;
+    const reached = sent.filter(({ message }) => message.type === type).map(({ to }) => to);
+    return reached.length > 0 && peers.some((peer) => !reached.includes(peer));
   }
 
   #respond(peer: NodeId, message: Message): void {

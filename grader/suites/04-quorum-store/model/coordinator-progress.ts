@@ -58,21 +58,35 @@ export class ProgressRules {
     this.#lastCheckMs = node.nowMs;
   }
 
-  /** Returns the time by which a phase must have had `size` responses, given when the other nodes' arrived. */
-  #findQuorumMs(responseTimes: readonly number[], size: number, startMs: number): number {
-    const { isReplica, config } = this.#setup;
-    const times = isReplica ? [...responseTimes, startMs + config.retryMs] : [...responseTimes];
+  /** The stretch parts prescribe what each retry sends to fallback nodes and in a write-back. */
+  get #isPacePrescribed(): boolean {
+    const { config } = this.#setup;
+    return config.fallbacks.length > 0 || config.writeBack;
+  }
+
+  /** Returns the time by which a phase must have had `size` responses, given when the other nodes' and its own arrived. */
+  #findQuorumMs(responseTimes: readonly number[], size: number, ownMs: number): number {
+    const times = this.#setup.isReplica ? [...responseTimes, ownMs] : [...responseTimes];
     return times.sort((a, b) => a - b)[size - 1] ?? never;
   }
 
-  #findReadQuorumMs({ ownPhase, phases, startMs }: ClientOperation): number {
+  #findReadQuorumMs({ ownPhase, phases, startMs }: ClientOperation, ownMs: number): number {
     const { r, retryMs } = this.#setup.config;
     const find = (phase?: ReadPhase) => {
       const times = [...(phase?.responses.values() ?? [])].map(({ atMs }) => atMs);
-      return this.#findQuorumMs(times, r, startMs);
+      return this.#findQuorumMs(times, r, ownMs);
     };
     if (ownPhase || phases.length === 0) return find(ownPhase);
     return Math.max(startMs + retryMs, ...phases.map(find));
+  }
+
+  /**
+   * Returns how to report a phase that `isLate` if the node's own response comes with a punctual retry. That retry is a pace,
+   * so a main test objects only if the phase is late without that response too.
+   */
+  #chooseFailure(isLate: (ownMs: number) => boolean): typeof failPace | undefined {
+    if (this.#isPacePrescribed || isLate(never)) return fail;
+    return this.#setup.node.gradesMinorRules ? failPace : undefined;
   }
 
   /** Returns whether a message that was last sent at `lastMs` should have been retried by now. */
@@ -88,8 +102,7 @@ export class ProgressRules {
     request?: Request,
   ): void {
     const { node, config } = this.#setup;
-    // The stretch parts prescribe what each retry sends to fallback nodes and in a write-back.
-    const isPrescribed = config.fallbacks.length > 0 || config.writeBack;
+    const isPrescribed = this.#isPacePrescribed;
     if (!isPrescribed && !node.gradesMinorRules) return;
     (isPrescribed ? fail : failPace)(
       anomalies.missingRetry.citing(...(request ? [{ ...request, isLast: true } as const] : [])).of(peer),
@@ -101,13 +114,13 @@ export class ProgressRules {
     const { self, config } = this.#setup;
     if (nowMs <= operation.startMs + slackMs) return;
     if (!this.#log.hasReadQuorum(operation)) return this.#checkReadRetries(operation, nowMs);
-    const quorumMs = this.#findReadQuorumMs(operation);
+    const quorumMs = this.#findReadQuorumMs(operation, operation.startMs + config.retryMs);
     const isGet = operation.request.type === "Get";
     const allowanceMs = slackMs + (isGet && !config.writeBack ? 0 : config.retryMs);
     if (nowMs <= quorumMs + allowanceMs) return;
     const oldest = isGet && config.writeBack ? this.#findOldestResult(operation) : undefined;
     if (oldest) return this.#checkWriteBack(operation, oldest, nowMs);
-    fail(
+    this.#chooseFailure((ownMs) => nowMs > this.#findReadQuorumMs(operation, ownMs) + allowanceMs)?.(
       anomalies.stalledOperation.of(operation.request.key),
       `${this.#log.describeResponses(operation)}. That is a quorum. ` +
         `Expected ${self} to ${isGet ? "reply" : "send the write"}, but it hasn't after ${nowMs - quorumMs} ms`,
@@ -171,14 +184,15 @@ export class ProgressRules {
     const { self, config, otherMembers, otherReplicas, isPurging } = this.#setup;
     const { row, startMs, ackMs } = write;
     if (nowMs <= startMs + slackMs) return;
-    const findAckedMs = (nodes: readonly NodeId[], size: number) =>
+    const findAckedMs = (nodes: readonly NodeId[], size: number, ownMs = startMs + config.retryMs) =>
       this.#findQuorumMs(
         nodes.map((peer) => ackMs.get(peer) ?? never),
         size,
-        startMs,
+        ownMs,
       );
-    if (!write.isReported && nowMs > findAckedMs(otherMembers, config.w) + slackMs)
-      fail(
+    const isLate = (ownMs?: number) => nowMs > findAckedMs(otherMembers, config.w, ownMs) + slackMs;
+    if (!write.isReported && isLate())
+      this.#chooseFailure(isLate)?.(
         anomalies.stalledOperation.of(row.key),
         `${this.#log.describeHolders(row)}. That is a quorum, but ${this.#setup.self} is still waiting. ` +
           'Expected it to reply with the outcome "ok"',
