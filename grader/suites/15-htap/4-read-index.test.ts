@@ -1,5 +1,13 @@
 import { describe, test } from "vitest";
-import { checkNode, createMany, fuzz, LargeRun, largeCount, vary } from "#engine/testkit/index.ts";
+import {
+  checkNode,
+  createMany,
+  fuzz,
+  getGraceMs,
+  LargeRun,
+  largeCount,
+  vary,
+} from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
 import type { Exercise, ReaderMessage } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
@@ -52,7 +60,8 @@ describe("Step 2: The read index", () => {
     for (const seq of seqs) r1.deliver(app, { type: "QueryRequest", seq, query, engine: "columns" });
     r1.settle();
     r1.network.inFlight.length = 0;
-    r1.runHealthy(3 * retryMs);
+    r1.runHealthy(getGraceMs(retryMs), () => r1.results.length >= seqs.length);
+    r1.runHealthy(retryMs);
     r1.repeatReplies();
     const situation =
       `r1 received ${largeCount} queries at once. ` +

@@ -1,4 +1,4 @@
-import { assertEqual, createMany, largeCount, maxBatchMs, vary } from "#engine/testkit/index.ts";
+import { assertEqual, awaitPace, createMany, largeCount, vary } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/15-htap";
 import { anomalies } from "../rules.ts";
 import { account, allAccounts, StoreHarness } from "./store-harness.ts";
@@ -52,9 +52,8 @@ export function checkLongWait(work: Exercise): void {
   sendSelect(0);
   for (let round = 0; round < largeCount; round++) node.advance(fetchMs);
   node.clearSent();
-  node.advance(fetchMs + maxBatchMs);
   assertEqual(
-    count("Fetch") > 0,
+    awaitPace(node, fetchMs, () => count("Fetch") > 0),
     true,
     anomalies.missingFetch.of("col"),
     `whether col still sends Fetches after ${largeCount} got no reply`,

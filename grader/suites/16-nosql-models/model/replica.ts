@@ -4,6 +4,8 @@ import {
   drawJson,
   drawKeys,
   fail,
+  failPace,
+  getGraceMs,
   largeCount,
   type NodeDriver,
   type NodeModel,
@@ -239,10 +241,13 @@ export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMe
     node.settle();
     const readMs = node.nowMs + 1;
     node.runHealthy(2 * syncMs + 60);
+    const isStranded = () => this.replicas.values().some((replica) => this.findUnreplicated(replica, readMs));
+    const endMs = node.gradesMinorRules ? 0 : readMs + getGraceMs(syncMs);
+    while (node.nowMs < endMs && isStranded()) node.runHealthy(2 * syncMs);
     for (const [peer, replica] of this.replicas) {
       const missing = this.findUnreplicated(replica, readMs);
       if (missing)
-        fail(
+        (node.gradesMinorRules ? failPace : fail)(
           anomalies.strandedRevision.of(peer, missing.id, missing.revisionId),
           `n1 accepted ${formatRef(missing)}. Expected it to reach ${peer} within two sync intervals on a healthy network, but it didn't`,
         );
