@@ -32,6 +32,13 @@ function hasSameCode(a: Sighting, b: Sighting): boolean {
   return Boolean(isPartOf(a, b) || isPartOf(b, a)) || a.upload.textHash === b.upload.textHash;
 }
 
+/** Returns whether an upload is dated by a file of times that has every row of another download's. */
+function hasReusedTable(one: Sighting, other: Sighting): boolean {
+  const listRows = ({ download }: Sighting) =>
+    new Set(download.table.records.map((row) => JSON.stringify(row)));
+  return one.isFromRecord && listRows(other).isSubsetOf(listRows(one));
+}
+
 /** Returns the sightings to go by, and the doubts about their times. */
 export function reconcileTimes(
   scope: WorkScope,
@@ -47,7 +54,7 @@ export function reconcileTimes(
         one.timeMs !== undefined &&
         other.timeMs === one.timeMs &&
         other.download !== one.download &&
-        (overlaps(one.home, other.home) || (one.isFromRecord && getDueMs(one) > getDueMs(other))) &&
+        (overlaps(one.home, other.home) || (getDueMs(one) > getDueMs(other) && hasReusedTable(one, other))) &&
         !hasSameCode(one, other) &&
         // The instructor's own folder may have a readable copy of a damaged upload.
         ![one, other].some((copy) => copy.platform === "folder" && !isWhole(copy === one ? other : one)),
