@@ -21,7 +21,7 @@ const variations = [
   ["const list = [[0]]; const open = () => list;", "open()[0]?.push(1) === 2"],
   ["const box = { n: 0 }; function f(b = box) { try { b.n++; } catch {} return b.n; }", "f() === 1"],
   [
-    "const queue = { items: [] as number[] }; function f(q = queue) { const n = q.items.push(1); if (n > 1) q.items.length = 0; return n; }",
+    "const queue: number[] = []; function f(q = queue) { const n = q.push(1); if (n > 1) q.length = 0; return n; }",
     "f() === 1",
   ],
   ['import { Trace } from "#lib/trace";', "Boolean(new Trace())"],
