@@ -21,7 +21,7 @@ const variations = [
   ["const list = [[0]]; const open = () => list;", "open()[0]?.push(1) === 2"],
   ["const box = { n: 0 }; function f(b = box) { try { b.n++; } catch {} return b.n; }", "f() === 1"],
   [
-    "const queue: number[] = []; function f(q = queue) { const n = q.push(1); if (n > 1) q.length = 0; return n; }",
+    "const box = { a: [] as number[] }; function f(b = box) { const n = b.a.push(1); if (n > 1) b.a.length = 0; return n; }",
     "f() === 1",
   ],
   ['import { Trace } from "#lib/trace";', "Boolean(new Trace())"],
