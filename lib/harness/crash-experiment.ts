@@ -15,11 +15,7 @@ import {
 } from "#lib/sim";
 import { describeUnsyncedWrites, Trace } from "#lib/trace";
 import { NodeRecorder } from "./node-recorder.ts";
-
-/** The time that a restarted node has to answer, in ms. It is ample for one that batches both its input and its output. */
-const answerMs = 20;
-/** This ends the wait for a node whose timer keeps setting itself with no delay. */
-const maxTimers = 10_000;
+import { RestartedNode } from "./restarted-node.ts";
 
 /** Something that a crash may make a node forget, and a way to find out whether it does. */
 export interface CrashSuspicion<Message> {
@@ -28,12 +24,8 @@ export interface CrashSuspicion<Message> {
   readonly action: string;
   /** Makes the crash keep the unsynced changes to the log. It always loses the other unsynced writes. */
   readonly keepsLog?: boolean;
-  /** The message that the node gets as soon as it has restarted, if it has to be asked. */
-  readonly question?: { readonly from: NodeId; readonly message: Message };
-  /** The `type` of the message that reveals what the node remembers. */
-  readonly answerType: string;
-  /** Returns a clause such as "it voted for n3 in the same term" if the answer, or the lack of one, proves a loss. */
-  describeLoss(answer: Message | undefined): string | undefined;
+  /** Questions the restarted node. If its answers prove a loss, returns a clause such as "it voted for n3 in the same term". */
+  describeLoss(node: RestartedNode<Message>): string | undefined;
 }
 
 /** Follows one node across its restarts, and points out the effects after which a crash is worth trying. */
@@ -41,6 +33,8 @@ export interface DurabilityWatcher<Message> {
   /** Runs at each start, with the durable contents of the disk. */
   onStart(disk: DiskImage): void;
   onReceive(from: NodeId, message: Message): void;
+  /** Runs before the effects of each timer, in a simulation. */
+  onTimer?(timer: unknown): void;
   /** Runs for each effect before it is applied. A needless suspicion costs only time, and a missing one lets a bug through. */
   onEffect(effect: Effect): readonly CrashSuspicion<Message>[] | undefined;
 }
@@ -124,39 +118,19 @@ export function showLoss<Message>(
 function restartAndAsk<Message>(
   harness: NodeHarness<Message, unknown>,
   createNode: () => Node<Message, unknown>,
-  { question, answerType, describeLoss }: CrashSuspicion<Message>,
+  suspicion: CrashSuspicion<Message>,
   recorder?: NodeRecorder,
 ): string | undefined {
-  const endMs = harness.nowMs + answerMs;
-  const findAnswer = () =>
-    harness.sent.find(({ message }) => (message as { type?: unknown } | null)?.type === answerType)?.message;
-  harness.clearSent();
-  let hasStarted = false;
+  let node: RestartedNode<Message> | undefined;
   try {
-    recorder?.addEvent("restart");
-    const node = createNode();
-    harness.restart(node);
-    hasStarted = true;
-    recorder?.addHandler(node, harness);
-    if (question) {
-      recorder?.addDelivery(question.from, question.message);
-      harness.receive(question.from, question.message);
-      recorder?.addHandler(node, harness);
-    }
-    for (let count = 0; count < maxTimers && findAnswer() === undefined; count++) {
-      const due = harness.takeTimer(endMs);
-      if (!due) break;
-      recorder?.addEvent("timer", due.timer);
-      harness.fire(due.timer);
-      recorder?.addHandler(node, harness);
-    }
+    node = new RestartedNode(harness, createNode(), recorder);
+    return suspicion.describeLoss(node);
   } catch (error) {
     // Unwritten and endless code have verdicts of their own.
     if (["NotImplemented", "RunawayLoop"].includes(Object(error).name)) throw error;
     // A node may object to a question that no correct peer would ask, which says nothing about its disk.
-    return hasStarted && question ? undefined : `it threw ${String(error)}`;
+    return node?.wasAsked ? undefined : `it threw ${String(error)}`;
   }
-  return describeLoss(findAnswer());
 }
 
 /**
@@ -173,11 +147,12 @@ export function confirmDurability<Message>(
   let found: { loss: ConfirmedLoss<Message>; createNode: () => Node<Message, unknown> } | undefined;
   return {
     anomaly,
-    interrupt({ node: self, kind, from, message, ms: nowMs }, effects, host) {
+    interrupt({ node: self, kind, from, message, timer, ms: nowMs }, effects, host) {
       const watcher = watchers.get(self);
       if (!watcher) return undefined;
       if (kind === "message") watcher.onReceive(from as NodeId, message as Message);
-      else if (kind !== "timer") watcher.onStart(host.disk.durable);
+      else if (kind === "timer") watcher.onTimer?.(timer);
+      else watcher.onStart(host.disk.durable);
       const createNode = () => host.createNode?.(host.incarnation) as Node<Message, unknown>;
       const loss = findLoss({ self, peers, nowMs, watcher, readDisk: () => host.disk, createNode }, effects);
       found = loss && { loss, createNode };

@@ -49,6 +49,7 @@
  *
  * @module
  */
+export { type ClaimReader, checkClaims, type DurabilityClaim } from "./claims.ts";
 export { ClusterDriver, type DrivenRun, type WaitingItem } from "./cluster-driver.ts";
 export {
   ClusterHarness,
@@ -77,3 +78,4 @@ export {
   parseMoves,
 } from "./moves.ts";
 export { NodeRecorder } from "./node-recorder.ts";
+export type { RestartedNode } from "./restarted-node.ts";

@@ -197,7 +197,7 @@ export const { rules: commonRules, anomalies: commonAnomalies } = defineRules(
     recovery: {
       class: "progress",
       statement: "a system keeps serving, and serves again after an outage",
-      anomalies: { stoppedServing: "Stopped serving" },
+      anomalies: { stoppedServing: "Stopped serving", stoppedRetrying: "Stopped retrying" },
     },
     examples: {
       class: "progress",

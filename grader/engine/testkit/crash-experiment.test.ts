@@ -40,10 +40,12 @@ const watcher: DurabilityWatcher<Message> = {
           {
             anomaly,
             action: "n1 acknowledged 7",
-            question: { from: "c1", message: { type: "Get" } },
-            answerType: "Value",
-            describeLoss: (answer) =>
-              answer?.type === "Value" && answer.value !== 7 ? `it returned ${answer.value}` : undefined,
+            describeLoss(node) {
+              const answer = node.ask("c1", { type: "Get" }, { type: "Value" });
+              return answer?.type === "Value" && answer.value !== 7
+                ? `it returned ${answer.value}`
+                : undefined;
+            },
           },
         ]
       : undefined,

@@ -2,6 +2,7 @@ import { describe, test } from "vitest";
 import { assertEqual, checkNode, checkSteadyStream, createMany, vary } from "#engine/testkit/index.ts";
 import type { Exercise, ServerMessage } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
+import { checkServerLoad } from "./directed/load.ts";
 import { checkServerLife } from "./directed/long-life.ts";
 import {
   assertReply,
@@ -155,6 +156,8 @@ describe("Step 4: Crashes and durability", () => {
 });
 
 describe("The whole part", () => {
+  test("under load, every value is durable before it is reported", () => checkServerLoad(exercise.Server));
+
   test("it keeps serving, and serves again after a long outage", () => {
     checkSteadyStream<ServerMessage>({
       self: "s1",

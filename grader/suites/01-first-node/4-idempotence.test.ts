@@ -12,6 +12,7 @@ import {
 } from "#engine/testkit/index.ts";
 import type { Exercise, ServerMessage } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
+import { checkServerLoad } from "./directed/load.ts";
 import { checkServerLife } from "./directed/long-life.ts";
 import {
   checkAcknowledgedSale,
@@ -346,6 +347,9 @@ describe("The whole part", () => {
     // This makes the outcome the same under every seed. It comes last, because a cluster's trace shows the harm to clients.
     checkRejectionAcrossCrashes(exercise, 12);
   });
+
+  test("under load, every reply is durable before it is sent", () =>
+    checkServerLoad(exercise.IdempotentServer, { isIdempotent: true }));
 
   test("it keeps serving, and serves again after a long outage", () =>
     checkServerLife(exercise.IdempotentServer));

@@ -3,6 +3,7 @@ import { assertEqual, checkSteadyStream, createMany, vary } from "#engine/testki
 import type { Action, ParticipantMessage } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
 import { checkParticipantNames } from "./directed/hostile-names.ts";
+import { checkParticipantLoad } from "./directed/load.ts";
 import { checkParticipantLife } from "./directed/long-life.ts";
 import {
   checkParticipantRuns,
@@ -159,6 +160,9 @@ describe("The whole part", () => {
   test("a commit is remembered forever", () => checkOldCommits("crashes", 1100));
 
   test("any string works as an account's name or a transaction's ID", () => checkParticipantNames(work));
+
+  test("under load, every yes vote and commit is durable before it is announced", () =>
+    checkParticipantLoad(work));
 
   test("it keeps serving, and serves again after a long outage", () => {
     const accounts = Object.fromEntries(createMany((i) => [`a${i}`, 100]));

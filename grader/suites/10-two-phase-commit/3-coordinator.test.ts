@@ -16,6 +16,7 @@ import {
   checkYesVotes,
 } from "./directed/coordinator.ts";
 import { CoordinatorHarness, peers, timeouts } from "./directed/coordinator-harness.ts";
+import { checkCoordinatorLoad } from "./directed/load.ts";
 import { checkCoordinatorLife } from "./directed/long-life.ts";
 import { checkOldCommit } from "./directed/long-waits.ts";
 import { checkCoordinator } from "./model/coordinator.ts";
@@ -183,6 +184,8 @@ describe("Step 6: Unique transaction IDs", () => {
 describe("The whole part", () => {
   test("decisions stay correct across crashes", () =>
     checkCoordinator(work, { faults: "crashes", hasInquiries: false }, 60));
+
+  test("under load, every commit is durable before it is announced", () => checkCoordinatorLoad(work));
 
   test("it keeps serving, and serves again after a long outage", () => checkCoordinatorLife(work));
 });

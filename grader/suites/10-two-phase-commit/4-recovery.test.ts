@@ -2,6 +2,7 @@ import { describe, test } from "vitest";
 import { assertThat, fuzz } from "#engine/testkit/index.ts";
 import * as work from "#work/10-two-phase-commit";
 import { checkCommitPoint, checkLateMessages, checkManyTransactions } from "./directed/coordinator.ts";
+import { checkCoordinatorLoad, checkParticipantLoad } from "./directed/load.ts";
 import { checkCoordinatorLife, checkInquiryLife } from "./directed/long-life.ts";
 import { checkOldDoubt } from "./directed/long-waits.ts";
 import { exploreModel } from "./directed/model-check.ts";
@@ -72,6 +73,11 @@ describe("The whole part", () => {
 
   test("once the faults stop, every transaction commits or aborts", async () => {
     await fuzz(scenarios.recovery, work);
+  });
+
+  test("under load, nothing is announced before it is durable, even to an inquiry", () => {
+    checkCoordinatorLoad(work, { inquires: true });
+    checkParticipantLoad(work);
   });
 
   test("it keeps serving, and serves again after a long outage", () => {

@@ -5,6 +5,7 @@ import * as work from "#work/12-raft";
 import { repeatEntries, repeatHeartbeat } from "./directed/basics.ts";
 import { followerCrashSweep } from "./directed/follower.ts";
 import { checkClusterSizes, leaderCrashSweep, leaderSweep } from "./directed/leader.ts";
+import { checkRaftLoad } from "./directed/load.ts";
 import { checkReplicationLife } from "./directed/long-life.ts";
 import { followLongLog, inheritLongLog } from "./directed/long-logs.ts";
 import { changeRoles, checkServerRun } from "./directed/server.ts";
@@ -108,6 +109,9 @@ describe("The whole part", () => {
 
   test("with one command and one crash, the model checker never finds it applied at two indexes", () =>
     modelCheck(explorations.oneTerm, work));
+
+  test("under load, every entry is durable before it is acknowledged or committed", () =>
+    checkRaftLoad(work));
 
   test("it keeps serving, and serves again after a long outage", () =>
     checkReplicationLife(work, { crashes: true }));

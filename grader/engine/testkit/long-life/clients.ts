@@ -1,9 +1,15 @@
-/* Simulates a long life's nodes, and plays their clients and peers. */
-import { type Application, type NodeId, Simulation } from "#lib/sim";
-import type { Trace } from "#lib/trace";
+/* Simulates a system's nodes, and plays their clients and peers. */
+import { type Application, type NodeId, Simulation, type SimulationOptions } from "#lib/sim";
 import { AssertionFailure } from "../assert.ts";
 import { varyNumber } from "../values.ts";
-import type { ClientStep, LongLife, LongOutage, MessageMatcher, SendAsPeer } from "./definition.ts";
+import type {
+  ClientStep,
+  LongOutage,
+  MessageLoss,
+  MessageMatcher,
+  SendAsPeer,
+  ServingSystem,
+} from "./definition.ts";
 
 /** An operation, as its client saw it. */
 export interface AttemptedOperation<Message> {
@@ -24,30 +30,39 @@ interface WaitingOperation<Message> {
 
 const maxRetryMs = 5_000;
 
-export class LifeClients<Message> {
-  readonly life: LongLife<Message>;
+type ClientOptions = Pick<SimulationOptions, "seed" | "adversary" | "syncMs" | "delayMs" | "recorder">;
+
+export class LifeClients<Message, Life extends ServingSystem<Message> = ServingSystem<Message>> {
+  readonly life: Life;
   readonly sim: Simulation;
   readonly attempts: AttemptedOperation<Message>[] = [];
   readonly #waiting = new Map<AttemptedOperation<Message>, WaitingOperation<Message>>();
   /** Otherwise, replies that were recorded at home would pass in a class. */
   readonly #idOffset = varyNumber(0, 0, 1000);
   #outage: LongOutage<Message> | undefined;
+  /** The message that is being lost, and the links on which it has been. */
+  #loss: { readonly message: Partial<Message>; readonly links: Set<string> } | undefined;
 
-  constructor(define: (send: SendAsPeer<Message>) => LongLife<Message>, seed: number, recorder?: Trace) {
+  constructor(define: (send: SendAsPeer<Message>) => Life, options: ClientOptions) {
     this.life = define((from, message) => this.#send(from, message));
-    const { nodes, peers = [], poll } = this.life;
+    const { nodes, peers = [], invariants = [], poll } = this.life;
     const ids = [...Object.keys(nodes), ...peers];
     this.sim = new Simulation({
-      seed,
+      ...options,
       nodes,
+      invariants,
       applications: Object.fromEntries(ids.map((id) => [id, this.#createApplication(id)])),
-      shouldDrop: (from, to, message) => from !== to && !!this.#outage?.drops?.(message as Message, from, to),
+      shouldDrop: (from, to, message) => this.#shouldDrop(from, to, message as Message),
       throwsOnFailure: false,
-      ...(recorder && { recorder }),
     });
     this.sim.runUntil(0);
     this.life.start?.();
     if (poll) this.#pollForever(poll);
+  }
+
+  /** Whether every operation has ended. */
+  get isIdle(): boolean {
+    return this.#waiting.size === 0;
   }
 
   start(noun: string): AttemptedOperation<Message> {
@@ -60,6 +75,23 @@ export class LifeClients<Message> {
     const steps = this.life.operations[noun]?.(this.#idOffset + this.attempts.push(attempt)) ?? [];
     this.#takeStep(attempt, steps[Symbol.iterator]());
     return attempt;
+  }
+
+  /** Performs an operation that loses a message on each link, and waits up to `ms` for it. */
+  attemptWithLoss({ operation, message }: MessageLoss<Message>, ms: number): AttemptedOperation<Message> {
+    this.#loss = { message, links: new Set() };
+    const attempt = this.start(operation);
+    this.wait(ms, () => attempt.outcome !== "waiting");
+    this.#loss = undefined;
+    return attempt;
+  }
+
+  #shouldDrop(from: NodeId, to: NodeId, message: Message): boolean {
+    if (this.#outage?.drops?.(message, from, to)) return true;
+    const loss = this.#loss;
+    if (!loss || !matches(loss.message, message, to) || loss.links.has(`${from} ${to}`)) return false;
+    loss.links.add(`${from} ${to}`);
+    return true;
   }
 
   /** Runs for `ms`, or until `isDone`. Then the clients give up, unless they resend their requests. */
@@ -94,8 +126,8 @@ export class LifeClients<Message> {
         const message = received as Message;
         const response = this.life.respond?.(message, id);
         if (response) ctx.send(from, response);
-        for (const [attempt, { steps, step }] of [...this.#waiting]) {
-          if (!matches(step.reply, message, id)) continue;
+        const answered = this.#waiting.entries().filter(([, { step }]) => matches(step.reply, message, id));
+        for (const [attempt, { steps, step }] of answered.toArray()) {
           attempt.reply = message;
           attempt.lastMs = this.sim.now;
           if (matches(step.ok ?? {}, message, id)) this.#takeStep(attempt, steps, message);

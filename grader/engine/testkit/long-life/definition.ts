@@ -1,5 +1,5 @@
-/* What a part says about its long life: its service, and its outages. */
-import type { AnyNode, NodeId } from "#lib/sim";
+/* What a part says about its service, for a long life and for a load. */
+import type { AnyNode, Invariant, NodeId } from "#lib/sim";
 
 /** Selects among the messages that reach clients and peers, by some of their fields or by a predicate. */
 export type MessageMatcher<Message> = Partial<Message> | ((message: Message, receiver: NodeId) => boolean);
@@ -29,12 +29,21 @@ export interface LongOutage<Message> {
   readonly paused?: readonly NodeId[];
   /** The nodes that are down. Leave out the server, since a restart would cure it. */
   readonly crashed?: readonly NodeId[];
+  /** Whether a quorum survives it, so that the system must keep serving meanwhile. */
+  readonly isSurvivable?: boolean;
   begin?(): void;
   end?(): void;
 }
 
-/** The system, its clients' operations and its outages. */
-export interface LongLife<Message> {
+/** A message that a retry must make up for. One operation loses the first such message on each link. */
+export interface MessageLoss<Message> {
+  /** The noun of that operation. */
+  readonly operation: string;
+  readonly message: Partial<Message> & { readonly type: string };
+}
+
+/** A system, and its clients' operations. */
+export interface ServingSystem<Message> {
   /** The node that gets the requests. */
   readonly server: NodeId;
   readonly nodes: { readonly [id: NodeId]: () => AnyNode };
@@ -46,13 +55,23 @@ export interface LongLife<Message> {
   respond?(message: Message, receiver: NodeId): Message | undefined;
   /** Runs once the nodes have started. */
   start?(): void;
+  /** Returns whether a load may begin, if the system needs a moment to start. */
+  isReady?(): boolean;
   /** Runs every `timeoutMs`, for a peer that polls. */
   poll?(): void;
   /** The kinds of operation, each under a noun, such as "read". Give each path through the code its own. */
   readonly operations: { readonly [noun: string]: ClientOperation<Message> };
-  readonly outages: readonly LongOutage<Message>[];
+  /** What must hold after every event. */
+  readonly invariants?: readonly Invariant[];
   /** The longest wait between two batches of operations. It must exceed any timeout of the server's. */
   readonly timeoutMs: number;
+}
+
+/** A system with its outages. */
+export interface LongLife<Message> extends ServingSystem<Message> {
+  readonly outages: readonly LongOutage<Message>[];
+  /** What the system must still make up for after each phase of its life. */
+  readonly losses?: readonly MessageLoss<Message>[];
   /** The number of operations of each kind in a batch. @default 12 */
   readonly batchSize?: number;
   /** The number of operations of each kind in an outage. Twice as many precede the first. @default 132 */

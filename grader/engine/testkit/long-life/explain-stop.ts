@@ -16,8 +16,9 @@ interface StopExplanation {
 /** Gives an account of the kind of operation that has been failing for longest. */
 export function explainStop<Message>(
   { life, sim, attempts }: LifeClients<Message>,
-  wait: VainWait,
+  wait: VainWait<Message>,
 ): StopExplanation {
+  if (wait.loss) return explainLoss(wait.loss, describeWait(wait, sim.now), life.timeoutMs);
   const isServed = ({ outcome }: AttemptedOperation<Message>) => outcome === "served";
   const { noun, success, failures } = Object.keys(life.operations)
     .map((noun) => {
@@ -26,7 +27,6 @@ export function explainStop<Message>(
       return { noun, success: own[index], failures: own.slice(index + 1) };
     })
     .reduce((worst, each) => (each.failures.length > worst.failures.length ? each : worst));
-  const outage = life.outages[wait.outageIndex ?? -1];
   const isForGood =
     failures.length >= streakLength / 2 && (success?.startMs ?? 0) < (wait.startMs + sim.now) / 2;
   const shown = isForGood
@@ -34,21 +34,16 @@ export function explainStop<Message>(
     : attempts.filter((each) => each.startMs >= wait.startMs && !isServed(each));
   const [first] = shown;
   // Any design may fail during an outage, and just after it.
-  const example = (outage && shown.find(({ startMs }) => startMs > wait.startMs)) ?? first;
+  const example = (wait.outage && shown.find(({ startMs }) => startMs > wait.startMs)) ?? first;
   const stop = success
     ? `the last ${noun} that succeeded began at ${formatMs(success.startMs)}, and all ${formatNumber(failures.length)} after it failed.`
     : `no ${noun} ever succeeded.`;
-  const seconds = pluralize(Math.floor((sim.now - wait.startMs) / 1000), "second");
-  const ending = example?.reply ? `ended with ${formatMessage(example.reply)}` : "never finished";
   const sentences = [
     isForGood
       ? stop
       : `expected ${streakLength} operations in a row to succeed, but some kept failing or took too long.`,
-    outage
-      ? `From ${formatMs(wait.outageStartMs ?? 0)} to ${formatMs(wait.startMs)}, ${outage.description}. ` +
-        `The test then kept trying for ${seconds}, without faults.`
-      : `There were no faults, and the test kept trying for ${seconds}.`,
-    ...(example ? [`The ${example.noun} at ${formatMs(example.startMs)} ${ending}`] : []),
+    describeWait(wait, sim.now),
+    ...(example ? [describeEnding(example)] : []),
   ];
   const citations = [
     ...cite(isForGood && success?.reply, { mark: "the last success", isLast: true }),
@@ -66,6 +61,39 @@ export function explainStop<Message>(
       ...cited.map((each) => (each ? each.lastMs + (each.reply ? 0 : life.timeoutMs) : 0)),
     ),
   };
+}
+
+/** Gives an account of a system that serves, but no longer retries. */
+function explainLoss<Message>(
+  { type, attempts }: NonNullable<VainWait<Message>["loss"]>,
+  history: string,
+  timeoutMs: number,
+): StopExplanation {
+  const first = attempts[0] as AttemptedOperation<Message>;
+  const citations = [
+    ...cite(first.request, { isLast: true }),
+    ...cite(first.reply, { mark: "never retried", isLast: true }),
+  ];
+  return {
+    anomaly: commonAnomalies.stoppedRetrying.citing(...citations).of(),
+    text:
+      `a ${first.noun} fails if its first ${type} is lost, although a newly started node makes up for that. ${history} ` +
+      `Ordinary operations succeeded meanwhile, but none of the ${attempts.length} that lost a message did. ${describeEnding(first)}`,
+    shownUntilMs: first.lastMs + (first.reply ? 0 : timeoutMs),
+  };
+}
+
+function describeWait<Message>({ startMs, outage, loss }: VainWait<Message>, nowMs: number): string {
+  const trying = `kept trying for ${pluralize(Math.floor((nowMs - startMs) / 1000), "second")}`;
+  if (!outage) return loss ? `The test ${trying}.` : `There were no faults, and the test ${trying}.`;
+  const { description, endMs } = outage;
+  const from = `From ${formatMs(outage.startMs)}`;
+  if (endMs === undefined) return `${from} on, ${description}, which leaves a quorum. The test ${trying}.`;
+  return `${from} to ${formatMs(endMs)}, ${description}. The test then ${trying}${loss ? "" : ", without faults"}.`;
+}
+
+function describeEnding<Message>({ noun, startMs, reply }: AttemptedOperation<Message>): string {
+  return `The ${noun} at ${formatMs(startMs)} ${reply ? `ended with ${formatMessage(reply)}` : "never finished"}`;
 }
 
 function cite(message: unknown, details: MessageCitation): MessageCitation[] {

@@ -1,4 +1,6 @@
-import type { LifeClients } from "./clients.ts";
+import { getGraceMs } from "../deadlines.ts";
+import type { AttemptedOperation, LifeClients } from "./clients.ts";
+import type { LongLife, LongOutage, MessageLoss } from "./definition.ts";
 
 /** A system serves once this many operations in a row have succeeded. A breaker that stays half open lets fewer through. */
 export const streakLength = 20;
@@ -11,15 +13,31 @@ const busyRecoveryMs = 150_000;
 const busyEventCount = 300_000;
 
 /** A wait for service that was in vain. */
-export interface VainWait {
+export interface VainWait<Message> {
   readonly startMs: number;
-  /** The position of the outage that came before it, if any, and its start. */
-  readonly outageIndex?: number;
-  readonly outageStartMs?: number;
+  /** The outage that came before it, if any. One that has no end was still going on. */
+  readonly outage?: {
+    readonly index: number;
+    readonly description: string;
+    readonly startMs: number;
+    readonly endMs?: number;
+  };
+  /** Set if only the operations that lost a message failed. */
+  readonly loss?: { readonly type: string; readonly attempts: readonly AttemptedOperation<Message>[] };
 }
 
-/** Goes through the phases of a life until service stops for good. With `onlyOutage`, it has no phase but that one. */
-export function runPhases<Message>(clients: LifeClients<Message>, onlyOutage?: number): VainWait | undefined {
+type LongLifeClients<Message> = LifeClients<Message, LongLife<Message>>;
+
+/**
+ * Goes through the phases of a life until service stops for good. With `onlyOutage`, it has no phase but that one.
+ *
+ * @param startOver Creates another system of the same kind.
+ */
+export function runPhases<Message>(
+  clients: LongLifeClients<Message>,
+  startOver: () => LongLifeClients<Message>,
+  onlyOutage?: number,
+): VainWait<Message> | undefined {
   const { life, sim } = clients;
   const { operations, outages, timeoutMs, batchSize = 12, outageSize = 132 } = life;
   const nouns = Array.from({ length: batchSize }, () => Object.keys(operations)).flat();
@@ -31,33 +49,88 @@ export function runPhases<Message>(clients: LifeClients<Message>, onlyOutage?: n
       const batch = startBatch();
       clients.wait(timeoutMs, () => batch.every(({ outcome }) => outcome !== "waiting"));
     }
-    wait = awaitService(clients);
+    wait = awaitService(clients) ?? awaitRetries(clients, startOver);
     if (wait) return wait;
   }
-  for (const [outageIndex, outage] of outages.entries()) {
-    if (outageIndex !== (onlyOutage ?? outageIndex)) continue;
-    const outageStartMs = sim.now;
+  for (const [index, outage] of outages.entries()) {
+    if (index !== (onlyOutage ?? index)) continue;
+    const period = { index, description: outage.description, startMs: sim.now };
     clients.beginOutage(outage);
     for (let count = 0; count < outageSize; count += batchSize) {
       startBatch();
       clients.wait(timeoutMs);
     }
+    if (outage.isSurvivable) {
+      const startInOutage = () => enterOutage(startOver(), index);
+      wait = awaitService(clients) ?? awaitRetries(clients, startInOutage);
+      if (wait && servesEachKind(startInOutage())) return { ...wait, outage: period };
+    }
     clients.endOutage(outage);
-    wait = awaitService(clients);
-    if (wait) return { ...wait, outageIndex, outageStartMs };
+    const endMs = sim.now;
+    wait = awaitService(clients) ?? awaitRetries(clients, startOver);
+    if (wait) return { ...wait, outage: { ...period, endMs } };
   }
   return undefined;
 }
 
+function enterOutage<Message>(clients: LongLifeClients<Message>, index: number): LongLifeClients<Message> {
+  clients.beginOutage(clients.life.outages[index] as LongOutage<Message>);
+  return clients;
+}
+
+function servesEachKind<Message>(clients: LifeClients<Message>): boolean {
+  return Object.keys(clients.life.operations).every((noun) => isServed(clients, noun));
+}
+
+function isServed<Message>(clients: LifeClients<Message>, noun: string): boolean {
+  const attempt = clients.start(noun);
+  clients.wait(patienceMs, () => attempt.outcome !== "waiting");
+  return attempt.outcome === "served";
+}
+
+/**
+ * Has an operation lose each kind of message, until one such operation succeeds or the time is up. The ordinary operations
+ * in between let a backoff or a budget of retries recover. A system that can't make up for the loss even when it is new
+ * hasn't drifted. It is either slow or wrong from the start, which other tests tell apart.
+ */
+function awaitRetries<Message>(
+  clients: LongLifeClients<Message>,
+  startOver: () => LongLifeClients<Message>,
+): VainWait<Message> | undefined {
+  const { life, sim } = clients;
+  for (const loss of life.losses ?? []) {
+    const startMs = sim.now;
+    const attempts = [attemptWithLoss(clients, loss)];
+    if (attempts[0]?.outcome === "served" || attemptWithLoss(startOver(), loss).outcome !== "served")
+      continue;
+    while (attempts.at(-1)?.outcome !== "served") {
+      if (sim.now - startMs >= maxRecoveryMs) return { startMs, loss: { type: loss.message.type, attempts } };
+      clients.wait(patienceMs);
+      const wait = awaitService(clients);
+      if (wait) return wait;
+      attempts.push(attemptWithLoss(clients, loss));
+    }
+  }
+  return undefined;
+}
+
+function attemptWithLoss<Message>(
+  clients: LifeClients<Message>,
+  loss: MessageLoss<Message>,
+): AttemptedOperation<Message> {
+  const { timeoutMs } = clients.life;
+  // Otherwise a message of an earlier operation could be the one that is lost.
+  clients.wait(timeoutMs);
+  return clients.attemptWithLoss(loss, timeoutMs + getGraceMs(timeoutMs));
+}
+
 /** Tries one operation at a time, of each kind in turn, until enough in a row have succeeded or the time is up. */
-function awaitService<Message>(clients: LifeClients<Message>): VainWait | undefined {
+export function awaitService<Message>(clients: LifeClients<Message>): VainWait<Message> | undefined {
   const { life, sim } = clients;
   const nouns = Object.keys(life.operations);
   const { now: startMs, eventCount } = sim;
   for (let i = 0, streak = 0; streak < streakLength; i++) {
-    const attempt = clients.start(nouns[i % nouns.length] as string);
-    clients.wait(patienceMs, () => attempt.outcome !== "waiting");
-    streak = attempt.outcome === "served" ? streak + 1 : 0;
+    streak = isServed(clients, nouns[i % nouns.length] as string) ? streak + 1 : 0;
     if (streak > 0) continue;
     const isBusy = sim.eventCount - eventCount > busyEventCount;
     if (sim.now - startMs >= (isBusy ? busyRecoveryMs : maxRecoveryMs)) return { startMs };

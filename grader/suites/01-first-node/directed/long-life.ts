@@ -54,6 +54,7 @@ export function checkClientLife({ Client }: Exercise): void {
     },
     operations: { Add: call(deposit, "ok"), overdraft: call(overdraft, "fail"), Read: call(read, "ok") },
     outages: [{ description: "s1 was unreachable", drops: () => true }],
+    losses: [{ operation: "Read", message: { type: "Read" } }],
     timeoutMs: 400,
   }));
 }

@@ -1,4 +1,4 @@
-import { checkLongLife } from "#engine/testkit/index.ts";
+import { checkLongLife, type LongOutage } from "#engine/testkit/index.ts";
 import type { Exercise, Message } from "#protocol/04-quorum-store";
 import { baseConfig, makeRow } from "../scenarios/rows.ts";
 
@@ -6,9 +6,16 @@ const config = { ...baseConfig, retryMs: 100, timeoutMs: 250 };
 
 export function checkQuorumLife({ Replica }: Exercise): void {
   const ok = { outcome: "ok" } as const;
+  // A delay that has drifted must be ten times too long before it does any harm here.
+  const patient = { ...config, timeoutMs: 10 * config.retryMs };
+  const withoutReplica = (id: string): LongOutage<Message> => ({
+    description: `${id} was down`,
+    crashed: [id],
+    isSurvivable: true,
+  });
   checkLongLife<Message>(() => ({
     server: "n1",
-    nodes: Object.fromEntries(config.replicas.map((id) => [id, () => new Replica(config)])),
+    nodes: Object.fromEntries(config.replicas.map((id) => [id, () => new Replica(patient)])),
     operations: {
       Put: (id) => [
         {
@@ -24,8 +31,14 @@ export function checkQuorumLife({ Replica }: Exercise): void {
     outages: [
       { description: "n1 couldn't reach n2 or n3", drops: () => true },
       { description: "every ReplicaWriteAck was lost", drops: ({ type }) => type === "ReplicaWriteAck" },
+      withoutReplica("n2"),
+      withoutReplica("n3"),
     ],
-    timeoutMs: 300,
+    losses: [
+      { operation: "Get", message: { type: "ReplicaRead" } },
+      { operation: "Put", message: { type: "ReplicaWrite" } },
+    ],
+    timeoutMs: patient.timeoutMs + 50,
   }));
 }
 

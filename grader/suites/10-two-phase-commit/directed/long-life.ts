@@ -72,6 +72,7 @@ export function checkInquiryLife({ Participant }: Exercise): void {
       type === "Inquire" ? { type: id.endsWith("commit") ? "Commit" : "Abort", id } : undefined,
     operations: { "commit by inquiry": transact("commit"), "abort by inquiry": transact("abort") },
     outages: [{ description: "every Inquire was lost", drops: ({ type }) => type === "Inquire" }],
+    losses: [{ operation: "commit by inquiry", message: { type: "Inquire" } }],
     timeoutMs: 500,
   }));
 }
@@ -109,6 +110,7 @@ export function checkCoordinatorLife({ Coordinator }: Exercise, { inquires = fal
         { description: "p2 was unreachable", drops: (_message, _from, to) => to === "p2" },
         { description: "every Commit was lost", drops: ({ type }) => type === "Commit" },
       ],
+      losses: [{ operation: "commit", message: { type: "Commit" } }],
       timeoutMs: 300,
     };
   });

@@ -118,6 +118,7 @@ export function checkReplicationLife(
         },
       },
       outages: crashes ? [crash] : [outages.lostReplies, lostFollower, outages.partition],
+      losses: [{ operation: "command", message: { type: "AppendEntries" } }],
       timeoutMs: 500,
     };
   });

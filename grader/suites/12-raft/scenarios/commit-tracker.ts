@@ -80,7 +80,7 @@ export class CommitTracker {
   }
 
   /** Records that a server reported an entry as committed, and checks the quorum and all later leaders. */
-  onCommit(server: ServerMirror, index: number): LogViolation | undefined {
+  onCommit(server: ServerMirror, index: number, verb = "applied"): LogViolation | undefined {
     const entry = server.entryAt(index);
     if (!entry) return undefined;
     const inTerm = server.leaderTerm ?? server.term;
@@ -90,7 +90,7 @@ export class CommitTracker {
     }
     if (server.leaderTerm !== undefined && index > this.#quorumCheckedIndex) {
       this.#quorumCheckedIndex = index;
-      const violation = this.#checkQuorum(server, index, entry);
+      const violation = this.#checkQuorum(server, index, entry, verb);
       if (violation) return violation;
     }
     for (const leader of this.#leaders) {
@@ -161,7 +161,7 @@ export class CommitTracker {
   }
 
   /** Checks that a majority of the leader's configuration has the entry. */
-  #checkQuorum(leader: ServerMirror, index: number, entry: Entry): LogViolation | undefined {
+  #checkQuorum(leader: ServerMirror, index: number, entry: Entry, verb: string): LogViolation | undefined {
     const latest = leader.latestMembers();
     // The entry may have been committed under the previous configuration, just before the leader appended a change.
     const older = latest.index > index ? [leader.latestMembers(latest.index)] : [];
@@ -172,7 +172,7 @@ export class CommitTracker {
       const where = this.#isDurable ? "durable" : "stored";
       const who = holders.length === 0 ? "no server" : `only ${holders.join(", ")}`;
       text ||=
-        `${leader.id}, the leader of term ${leader.leaderTerm}, applied entry ${index}, ` +
+        `${leader.id}, the leader of term ${leader.leaderTerm}, ${verb} entry ${index}, ` +
         `${describeEntry(entry)} from term ${entry.term}. But that entry is ${where} on ${who}, ` +
         `which isn't a majority of the members [${members.join(", ")}].`;
     }

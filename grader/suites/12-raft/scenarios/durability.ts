@@ -156,12 +156,12 @@ export class RaftDurabilityWatcher implements DurabilityWatcher<RaftMessage> {
         .citing({ receiver: self, term }, { sender: self, type, term, mark })
         .of(self),
       action: `${self} sent ${to === app ? "its application" : to} ${type} for term ${term}`,
-      question: { from, message: createHeartbeat(term - 1, 0, 0) },
-      answerType: "AppendEntriesReply",
-      describeLoss: (reply) =>
-        reply?.type === "AppendEntriesReply" && reply.term < term
+      describeLoss(node) {
+        const reply = node.ask(from, createHeartbeat(term - 1, 0, 0), { type: "AppendEntriesReply" });
+        return reply && reply.term < term
           ? `it had forgotten that term, and answered a heartbeat in term ${reply.term}. Expected a write and a sync before the ${type}`
-          : undefined,
+          : undefined;
+      },
     };
   }
 
@@ -177,10 +177,8 @@ export class RaftDurabilityWatcher implements DurabilityWatcher<RaftMessage> {
         .citing({ sender: self, type, term, mark, ...(!isOwn && { voteGranted: true }) })
         .of(self, candidate, from),
       action: `${self} voted for ${isOwn ? "itself" : candidate} in term ${term}`,
-      question: { from, message: request },
-      answerType: "RequestVoteReply",
-      describeLoss: (reply) =>
-        reply?.type === "RequestVoteReply" && reply.voteGranted
+      describeLoss: (node) =>
+        node.ask(from, request, { type: "RequestVoteReply" })?.voteGranted
           ? `it voted for ${from} in the same term. Expected a write and a sync before the ${type}`
           : undefined,
     };
@@ -200,12 +198,13 @@ export class RaftDurabilityWatcher implements DurabilityWatcher<RaftMessage> {
         .citing({ sender: self, type, term, matchIndex, mark })
         .of(self, to),
       action: `${self} acknowledged ${isSnapshot ? "a snapshot" : "the entries"} through index ${matchIndex} to ${to}`,
-      question: { from: to, message: createHeartbeat(term, matchIndex, verified.entryTerm) },
-      answerType: "AppendEntriesReply",
-      describeLoss: (reply) =>
-        reply?.type === "AppendEntriesReply" && !reply.success && reply.term === term
+      describeLoss(node) {
+        const heartbeat = createHeartbeat(term, matchIndex, verified.entryTerm);
+        const reply = node.ask(to, heartbeat, { type: "AppendEntriesReply" });
+        return reply && !reply.success && reply.term === term
           ? `it no longer had entry ${matchIndex}, and rejected a heartbeat that follows it. Expected a sync before the ${type}`
-          : undefined,
+          : undefined;
+      },
     };
     return [suspicion];
   }
@@ -216,9 +215,8 @@ export class RaftDurabilityWatcher implements DurabilityWatcher<RaftMessage> {
       anomaly: anomalies.snapshotNotDurable.of(this.#self),
       action: `${this.#self} ${action}`,
       keepsLog: true,
-      answerType: "Restore",
-      describeLoss: (restore) =>
-        restore?.type === "Restore" && restore.lastIncludedIndex >= index
+      describeLoss: (node) =>
+        (node.awaitMessage({ type: "Restore" })?.lastIncludedIndex ?? -1) >= index
           ? undefined
           : `it restored no snapshot that covers entry ${index}. Expected it to write and sync the snapshot first`,
     };

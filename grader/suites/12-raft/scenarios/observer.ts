@@ -21,6 +21,8 @@ export interface ObserverOptions {
    * Whether state must be durable before it is sent. This is false until 12.3, when servers start syncing their disks.
    */
   readonly isDurable: boolean;
+  /** Whether an entry also counts as committed once a `leaderCommit` has said so. It suits only a fixed set of members. */
+  readonly checksLeaderCommit?: boolean;
 }
 
 interface SeenEntry {
@@ -36,7 +38,10 @@ export class ClusterObserver {
   /** The first sighting of each entry and the term of its predecessor, keyed by index and term. */
   readonly #seen = new Map<number, SeenEntry>();
 
-  constructor({ servers, isDurable }: ObserverOptions) {
+  readonly #checksLeaderCommit: boolean;
+
+  constructor({ servers, isDurable, checksLeaderCommit = false }: ObserverOptions) {
+    this.#checksLeaderCommit = checksLeaderCommit;
     for (const [id, members] of Object.entries(servers)) this.servers.set(id, new ServerMirror(id, members));
     this.#committed = new CommitTracker(this.servers, isDurable);
   }
@@ -95,6 +100,8 @@ export class ClusterObserver {
     server.onSend(readSenderTerm(message) ?? 0);
     if (message.type === "AppendEntriesReply" && message.success)
       return violation ?? this.#checkAck(server, to, message);
+    if (message.type === "AppendEntries" && this.#checksLeaderCommit && message.leaderCommit > 0)
+      return violation ?? this.#committed.onCommit(server, message.leaderCommit, "announced the commit of");
     if (to !== app) return violation;
     switch (message.type) {
       case "BecameLeader":
