@@ -144,7 +144,15 @@ class ClaimSampler<Message> implements DurabilityWatcher<Message> {
     const [first] = this.#claimsBySubject.values();
     if (!first || !this.#isSampled(this.#path, 1)) return undefined;
     const claims = new Set([first, this.#latestClaim ?? first]);
-    return [...claims].map((claim) => ({ ...claim, action: `${claim.action}, and later ${action}` }));
+    return [...claims].map((claim) => {
+      // The claim may have been true when it was made.
+      const citations = (claim.anomaly.citations ?? []).map(({ mark: _, ...citation }) => citation);
+      return {
+        ...claim,
+        anomaly: { ...claim.anomaly, citations },
+        action: `${claim.action}, and later ${action}`,
+      };
+    });
   }
 
   /** Counts an occurrence of a way, and returns whether it is one of the first few, or number 4, 16, 64 and so on. */

@@ -135,6 +135,7 @@ export { hasUnreadableFields, privateFields } from "./private-state.ts";
 export { type RandomRedraw, RedrawnStream } from "./redrawn-stream.ts";
 export {
   type Anomaly,
+  earlySendMark,
   formatAnomaly,
   type MessageCitation,
   type Rule,

@@ -206,9 +206,9 @@ export class NodeHarness<Message, Timer = never> {
     this.#timers.clear();
     this.#earliest = undefined;
     this.#node = undefined;
-    const lostCount = this.#disk.crash(
-      survivingWrites === "none" ? 0 : survivingWrites === "all" ? -1 : survivingWrites,
-    );
+    // A mask can't name more than 30 writes.
+    if (survivingWrites === "all") this.#disk.sync();
+    const lostCount = this.#disk.crash(typeof survivingWrites === "number" ? survivingWrites : 0);
     handlerObserver?.onCrash?.(this, lostCount);
     return lostCount;
   }

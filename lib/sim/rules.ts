@@ -47,6 +47,9 @@ export interface MessageCitation {
   readonly [field: string]: unknown;
 }
 
+/** The `mark` of a message that left before what it reports was durable. A verdict names the line that sent it. */
+export const earlySendMark = "not durable yet";
+
 /** One way of violating a rule, and the things that it happened to. It is plain data. */
 export interface Anomaly {
   /** The name, such as "Lost commit", which is unique within a chapter. It is empty if the rule says everything. */

@@ -112,3 +112,4 @@ export type { StateChange } from "./states.ts";
 export type { RunAccount, RunNarrator } from "./trace.ts";
 export { hasHandler, Trace, type TraceRow, traceAs } from "./trace.ts";
 export { containsWord } from "./truncate.ts";
+export { findCitedSend } from "./witnesses.ts";

@@ -1,8 +1,10 @@
 /* Finds the lines of a trace that prove a failure, from which the search for its causes starts. */
+
 import type { Operation } from "#lib/history";
 import type { MessageCitation, RowKind } from "#lib/sim";
 import type { LineTopics } from "./line-topics.ts";
 import type { EventLine } from "./lines.ts";
+import { buildLines } from "./lines.ts";
 import type { Trace, TraceRow } from "./trace.ts";
 
 /** An operation of any history. */
@@ -110,6 +112,12 @@ export function findCitedLine(
   });
   if (isLast) matches.reverse();
   return matches.find(({ row }) => row.kind === "message") ?? matches[0];
+}
+
+/** Returns the row in which a cited message was sent. */
+export function findCitedSend(citation: MessageCitation, trace: Trace): TraceRow | undefined {
+  const row = findCitedLine(citation, buildLines(trace))?.row;
+  return row && row.kind !== "send" && row.cause >= 0 ? trace.row(row.cause) : row;
 }
 
 /** Returns the marks of the cited messages that have one. */

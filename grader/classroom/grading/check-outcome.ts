@@ -74,6 +74,7 @@ function fitsRubric(report: PartReport, name: string, rubric: Rubric): boolean {
   if (report.cappedBy !== undefined && !isChallenge(part)) return false;
   const points = computePoints(part, {
     passed,
+    anomalies: report.tests.map(({ anomaly }) => anomaly),
     budgetPercent: report.budgetPercent,
     isUnsafe: report.cappedBy !== undefined,
   });

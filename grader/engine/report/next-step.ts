@@ -15,11 +15,12 @@ import {
   findCurrentStep,
   findNextPart,
   findPrimaryFailure,
+  missesOnlyConventions,
   type PartVerdict,
 } from "../runner/score.ts";
 import { hasLoadError } from "./failures.ts";
 import { formatPartList } from "./path-text.ts";
-import { anyStepNotice, findLinkedStep } from "./step-progress.ts";
+import { findLinkedStep, formatStepNotice } from "./step-progress.ts";
 import { listDueParts, type TerminalContext } from "./terminal.ts";
 
 /** Returns the context in which a chapter's verdict is formatted. */
@@ -145,7 +146,7 @@ function formatLessonLink(slug: string, part: PartVerdict): string[] {
   if (!current || part.status === "not-started" || part.status === "error" || hasLoadError(part)) return [];
   const headings = listStepHeadings(part.rubric);
   const number = findLinkedStep(part);
-  if (number === undefined) return part.status === "failed" ? wrap(anyStepNotice, 0) : [];
+  if (number === undefined) return part.status === "failed" ? wrap(formatStepNotice(part), 0) : [];
   const page = displayPath(findPartPage(chaptersRoot, slug, part.rubric.part));
   const link = `${page}#${slugifyHeading(headings[number - 1] ?? "")}`;
   const place = getStepNumber(current.heading) ? `of ${headings.length}` : "teaches this rule";
@@ -168,6 +169,8 @@ function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: Termi
     return `${mustFixTypes ? "fix the type errors, and then " : ""}${describeUnwritten(part)}`;
   }
   if (hasLoadError(part)) return "fix the error above. The tests that need this code can't run until then.";
+  if (missesOnlyConventions(part))
+    return `go on to the next part, or keep to the rule above for the last points of ${rubric.part}.`;
   const hasHint = context.isOwnSubmission && context.hintsLeft(part) > 0;
   const warning = verdict.warnings?.find((found) => listPartFiles(rubric).includes(basename(found.file)));
   const step = warning

@@ -2,6 +2,7 @@
 import type { Anomaly } from "#lib/sim";
 import { pluralize } from "#lib/text";
 import { isChallenge, minorTestsHeading } from "../course/rubric.ts";
+import { breaksGuarantee } from "../runner/points.ts";
 import { listOpenTests, type PartVerdict, type TestVerdict } from "../runner/score.ts";
 
 /** What {@link explainPoints} needs to know about a part. A part of the JSON report has this shape. */
@@ -9,6 +10,7 @@ export interface ScoredPart extends Pick<PartVerdict, "status" | "points" | "cap
   readonly tests: readonly {
     readonly status: TestVerdict["status"];
     readonly heading?: string | undefined;
+    readonly anomaly?: Anomaly | undefined;
   }[];
 }
 
@@ -37,13 +39,17 @@ export function explainPoints({
     ...(minor.length > 0
       ? [`Passed ${countPassed(minor)} of ${minor.length} on costs and conventions.`]
       : []),
+    ...(countPassed(main) === main.length && minor.some(({ anomaly }) => breaksGuarantee(anomaly))
+      ? ["That found a broken guarantee, which costs the last quarter of the points."]
+      : []),
   ];
 }
 
 /** Like {@link explainPoints}, for a verdict. */
 export function explainVerdictPoints(verdict: PartVerdict): string[] {
-  const tests = verdict.tests.map(({ status }, i) => ({
+  const tests = verdict.tests.map(({ status, outcome: { anomaly } }, i) => ({
     status,
+    anomaly,
     heading: verdict.rubric.headings?.[i] ?? "",
   }));
   return explainPoints({ ...verdict, tests });

@@ -7,6 +7,7 @@ import {
   findPrimaryFailure,
   hasPendingTests,
   isLoadError,
+  missesOnlyConventions,
   type PartVerdict,
 } from "../runner/score.ts";
 
@@ -29,8 +30,12 @@ export function isStillRunning(verdict: PartVerdict): boolean {
   return hasPendingTests({ tests: verdict.tests.slice(0, end) });
 }
 
-/** What a verdict says in place of a link to a step. */
-export const anyStepNotice = "This test spans the steps, so the bug may be in any of them.";
+/** Returns what a verdict says in place of a link to a step. */
+export function formatStepNotice(verdict: PartVerdict): string {
+  return missesOnlyConventions(verdict)
+    ? "Your code keeps every guarantee that we test. It misses only a cost or a convention."
+    : "This test spans the steps, so the bug may be in any of them.";
+}
 
 /** Returns the number of the step that a lesson's verdict links to, or undefined if no single step is responsible. */
 export function findLinkedStep(verdict: PartVerdict): number | undefined {

@@ -17,6 +17,7 @@ import {
   formatPoints,
   hasPendingTests,
   listOpenTests,
+  missesOnlyConventions,
   type PartVerdict,
   sum,
 } from "../runner/score.ts";
@@ -113,7 +114,12 @@ export function formatChapterBriefly(verdict: ChapterVerdict, context: TerminalC
   return [
     "",
     ...justify("", `${chapter.slice(0, 2)} ${title}`, totals).map(bold),
-    ...wrap(verdict.parts.map(({ rubric, status }) => marks[status] + rubric.part).join(" "), 2),
+    ...wrap(
+      verdict.parts
+        .map((part) => marks[missesOnlyConventions(part) ? "in-progress" : part.status] + part.rubric.part)
+        .join(" "),
+      2,
+    ),
   ];
 }
 
@@ -242,7 +248,7 @@ function formatFailedHeading(part: PartVerdict, context: ChapterContext): string
   const score = part.status === "error" ? "could not be graded" : formatTally(part);
   const stepsBefore = context.getLastPassedSteps?.(part.rubric.part);
   // A lesson expects the next step to fail as soon as one passes.
-  const mark = hasAdvanced(part, stepsBefore) ? yellow("◐") : red("✗");
+  const mark = hasAdvanced(part, stepsBefore) || missesOnlyConventions(part) ? yellow("◐") : red("✗");
   return [
     "",
     ...justify(`  ${mark} `, formatPartName(part), isStillRunning(part) ? "" : score).map(bold),

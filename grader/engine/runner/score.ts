@@ -1,7 +1,14 @@
 import { formatViolation } from "#lib/trace";
 import type { TrapWarning } from "../compiler/traps/warning.ts";
 import type { ChecklistSection, PartRubric, Rubric, TodoCall } from "../course/rubric.ts";
-import { isBudgetTest, isChallenge, listPartFiles, listSteps, splitPoints } from "../course/rubric.ts";
+import {
+  isBudgetTest,
+  isChallenge,
+  listPartFiles,
+  listSteps,
+  minorTestsHeading,
+  splitPoints,
+} from "../course/rubric.ts";
 import { commonAnomalies, isMinorRule } from "../course/rules.ts";
 import type { LayerFinding } from "./layer-findings.ts";
 import { behavesLikeStubs, measureProgress, type WritingProgress } from "./part-progress.ts";
@@ -107,6 +114,7 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
   const challenge = isChallenge(rubric) ? assessChallenge(rubric, tests) : {};
   const points = computePoints(rubric, {
     passed: tests.map(({ status }) => status === "passed"),
+    anomalies: tests.map(({ outcome }) => outcome.anomaly),
     budgetPercent: challenge.budgetPercent,
     isUnsafe: challenge.cappedBy !== undefined,
   });
@@ -217,6 +225,17 @@ export function listOpenTests(part: Pick<PartVerdict, "rubric" | "tests">): Test
 export function isLoadError({ outcome }: TestVerdict): boolean {
   // A file that hung while it was loading has the kind "Died".
   return outcome.kind === "ModuleLoadError" || outcome.anomaly?.name === commonAnomalies.loadError.name;
+}
+
+/** Returns whether a part misses some costs or conventions, and has passed in every other way. */
+export function missesOnlyConventions({ rubric, status, tests }: PartVerdict): boolean {
+  const isHarmless = ({ status, outcome: { anomaly } }: TestVerdict, i: number) =>
+    status === "passed" ||
+    (status === "failed" &&
+      rubric.headings?.[i] === minorTestsHeading &&
+      anomaly &&
+      isMinorRule(anomaly.rule));
+  return status === "failed" && tests.every(isHarmless);
 }
 
 /** Returns whether a test failed because a safety rule was violated. */

@@ -5,7 +5,7 @@
 import type { Anomaly } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { assertThat } from "./assert.ts";
-import { checkDirectedRuns } from "./directed-runs.ts";
+import { checkDirectedRuns, type DirectedRun } from "./directed-runs.ts";
 import { vary } from "./values.ts";
 
 /** All the ASCII punctuation, and the other strings with which people join fields. */
@@ -74,51 +74,56 @@ export interface KeyedStore {
  * store handle ordinary keys, and gives another the names that this has revealed.
  *
  * @param anomaly The chapter's anomaly for a read that returns the wrong value.
+ * @param lostWrite Needed if `anomaly` blames the names. The same run is then made with ordinary names first, and fails with this.
  * @example
  * checkHostileKeys(anomalies.wrongValue, () => {
  *   const store = createStore();
  *   return { write: (key, value) => store.put(key, value), read: (key) => store.get(key), observe: () => store.snapshot() };
  * });
  */
-export function checkHostileKeys(anomaly: Anomaly, createStore: () => KeyedStore): void {
+export function checkHostileKeys(anomaly: Anomaly, createStore: () => KeyedStore, lostWrite?: Anomaly): void {
+  const control = lostWrite ? [createRun(lostWrite, createStore, false)] : [];
+  checkDirectedRuns([...control, createRun(anomaly, createStore, true)]);
+}
+
+function createRun(anomaly: Anomaly, createStore: () => KeyedStore, isHostile: boolean): DirectedRun {
   const [x, y, v1] = ["x", "y", "v1"].map(vary) as [string, string, string];
-  checkDirectedRuns([
-    ({ random }) => {
-      const store = createStore();
-      const values = new Map<string, string | null>();
-      const write = (key: string, value: string | null) => {
-        store.write(key, value);
-        values.set(key, value);
-      };
-      let suspect = "";
-      const check = (key: string, moment: string) => {
-        const actual = store.read(key);
-        const expected = values.get(key) ?? null;
-        assertThat(
-          actual === expected,
-          { ...anomaly, subjects: [key] },
-          `the key ${JSON.stringify(key)}, ${moment}: expected ${JSON.stringify(expected)}, got ${formatValue(actual)}. ` +
-            `Any string can be a key or a value, even ${suspect || "this one"}`,
-        );
-      };
-      for (const key of [x, y]) write(key, v1);
-      write(y, null);
-      const beforeReload = listStrings(store.observe?.());
-      store.reload?.();
-      const observed = [beforeReload, store.observe?.()];
-      const ownNames = new Set(listStrings(observed));
-      random.visitEach(listHostileNames(observed, [x, y]), (name) => {
-        const quoted = JSON.stringify(name);
-        suspect = ownNames.has(name) ? `${quoted}, which occurs in your code's own records` : quoted;
-        check(name, "which has never been written");
-        write(name, name === v1 ? x : v1);
-        write(x, name);
-        for (const key of [name, x, y]) check(key, `after ${quoted} was used as a key and as a value`);
-      });
-      suspect = "one with punctuation, or one that occurs in your code's own records";
-      write(x, null);
-      store.reload?.();
-      for (const key of values.keys()) check(key, "after some other writes");
-    },
-  ]);
+  return ({ random }) => {
+    const store = createStore();
+    const values = new Map<string, string | null>();
+    const write = (key: string, value: string | null) => {
+      store.write(key, value);
+      values.set(key, value);
+    };
+    let suspect = "";
+    const check = (key: string, moment: string) => {
+      const actual = store.read(key);
+      const expected = values.get(key) ?? null;
+      assertThat(
+        actual === expected,
+        { ...anomaly, subjects: [key] },
+        `the key ${JSON.stringify(key)}, ${moment}: expected ${JSON.stringify(expected)}, got ${formatValue(actual)}` +
+          (isHostile ? `. Any string can be a key or a value, even ${suspect || "this one"}` : ""),
+      );
+    };
+    for (const key of [x, y]) write(key, v1);
+    write(y, null);
+    const beforeReload = listStrings(store.observe?.());
+    store.reload?.();
+    const observed = [beforeReload, store.observe?.()];
+    const ownNames = new Set(listStrings(observed));
+    const names = listHostileNames(observed, [x, y]).map((name, i) => (isHostile ? name : `k${i}`));
+    random.visitEach(names, (name) => {
+      const quoted = JSON.stringify(name);
+      suspect = ownNames.has(name) ? `${quoted}, which occurs in your code's own records` : quoted;
+      check(name, "which has never been written");
+      write(name, name === v1 ? x : v1);
+      write(x, name);
+      for (const key of [name, x, y]) check(key, `after ${quoted} was used as a key and as a value`);
+    });
+    suspect = "one with punctuation, or one that occurs in your code's own records";
+    write(x, null);
+    store.reload?.();
+    for (const key of values.keys()) check(key, isHostile ? "after some other writes" : "after a restart");
+  };
 }

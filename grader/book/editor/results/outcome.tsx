@@ -10,10 +10,10 @@ import { findStepAnchor } from "#book/client/steps.ts";
 import { startSentence } from "#drawing/start-sentence.ts";
 import { listStepHeadings } from "#engine/course/rubric.ts";
 import {
-  anyStepNotice,
   countPassedSteps,
   findLinkedStep,
   formatStepChange,
+  formatStepNotice,
   formatStepRange,
 } from "#engine/report/step-progress.ts";
 import { formatLayerFaults, formatLayerNotices, formatReplacements } from "#engine/runner/layer-findings.ts";
@@ -283,7 +283,7 @@ function Remark({ selection, grading, stepsBefore, recheck }: WorkbenchModel) {
     return (
       <>
         {recheck ?? "Every step passes."}{" "}
-        {linked ? renderLink(`Step ${linked} teaches this rule.`) : anyStepNotice}
+        {linked ? renderLink(`Step ${linked} teaches this rule.`) : formatStepNotice(verdict)}
       </>
     );
   const before = stepsBefore[part.part] ?? passed;

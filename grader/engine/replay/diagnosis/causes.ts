@@ -1,5 +1,5 @@
-import type { Effect, ObservedEvent } from "#lib/sim";
-import type { Trace } from "#lib/trace";
+import { type Effect, type EffectSource, earlySendMark, type ObservedEvent } from "#lib/sim";
+import { findCitedSend, type Trace } from "#lib/trace";
 import type { FailingRun } from "../failing-run.ts";
 import type { ShownCause } from "../failure-report.ts";
 import { WorkBudget } from "../work-budget.ts";
@@ -149,15 +149,33 @@ export function findForbiddenSend(code: CodeMap, trace: Trace): ShownCause | und
   const reason =
     `The ${type} that the test rejected in event ${event} was sent from here. ` +
     "The mistake may be earlier, in the code or the state that led to it.";
+  return {
+    cause: quoteSend(code, source, reason, `sent the ${type} that the test rejected`),
+    rows: [row.number],
+  };
+}
+
+/** Returns the line that sent a message too early, if a crash has proved that. */
+export function findEarlySend(code: CodeMap, { trace, witnesses }: FailingRun): ShownCause | undefined {
+  const citation = witnesses?.anomaly?.citations?.find(({ mark }) => mark === earlySendMark);
+  const send = citation && findCitedSend(citation, trace);
+  if (!send?.source) return undefined;
+  const type = getTypeName(send.payload, "message");
+  const reason =
+    `${send.actor} sent the ${type} from here, before what it relies on was durable. ` +
+    "Either the message must wait, or a write or a sync is missing before it.";
+  return { cause: quoteSend(code, send.source, reason, `sent the ${type} too early`), rows: [send.number] };
+}
+
+function quoteSend(code: CodeMap, source: EffectSource, reason: string, label: string): ShownCause["cause"] {
   const caller = source.callers.find(({ file, line }) => file !== source.file || line !== source.line);
-  const cause = {
+  return {
     ...code.quote(source),
     ...(caller && !code.findFunction(caller)?.onlyForwards && { caller: code.quote(caller) }),
     reason,
-    label: `sent the ${type} that the test rejected`,
+    label,
     isConfirmed: false,
   };
-  return { cause, rows: [row.number] };
 }
 
 /** A trace omits the effects that follow a forbidden message, so the run is watched once more. */

@@ -6,7 +6,7 @@ import type { FailingRun } from "../failing-run.ts";
 import { buildFailureReport } from "../failure-report.ts";
 import { minimizeFailure } from "../minimize.ts";
 import { WorkBudget } from "../work-budget.ts";
-import { type ConfirmedCause, findCause, findForbiddenSend } from "./causes.ts";
+import { type ConfirmedCause, findCause, findEarlySend, findForbiddenSend } from "./causes.ts";
 import type { PartObservations } from "./clues.ts";
 import { CodeMap } from "./code-map.ts";
 import { type Diagnosis, type DiagnosisRequest, omitLaterTests } from "./request.ts";
@@ -84,10 +84,12 @@ async function investigate(
       request.sentBeforeSync,
     ));
   const thrownAt = shrunk.report?.thrownAt?.[0];
-  const send = confirmed || thrownAt ? undefined : run && findForbiddenSend(code, run.trace);
+  const early = confirmed || thrownAt ? undefined : run && findEarlySend(code, run);
+  const send = confirmed || thrownAt || early ? undefined : run && findForbiddenSend(code, run.trace);
   // A forbidden send is shown if its function is the prime suspect by far, so that ranking can't wait.
   const isPostponed = postponesRanking && !send;
-  if (isPostponed && !confirmed) return { ...shrunk, tests: { [shrunk.primary]: { isUnranked: true } } };
+  if (isPostponed && !confirmed && !early)
+    return { ...shrunk, tests: { [shrunk.primary]: { isUnranked: true } } };
   const observed = { thrownAt, code, primary, trace: run?.trace };
   const getTrialsUpToStep = async () => (await getTrials()).filter(({ test }) => !isLater(test));
   const [first] = send
@@ -102,7 +104,7 @@ async function investigate(
     : await getTrialsUpToStep();
   const observations = { ...observed, request, trials };
   const ranking = isPostponed ? undefined : new SuspectRanking(observations);
-  const shown = confirmed ?? (isSenderSuspected ? send : undefined);
+  const shown = confirmed ?? early ?? (isSenderSuspected ? send : undefined);
   const explained = confirmed ? repeatable : run;
   const fixedLater =
     needsLaterTests && confirmed?.cause.isConfirmed ? await confirmed.findFixedTests(trials) : [];

@@ -99,7 +99,7 @@ function checkPlan<Message>(
       for (const [i, phase] of phases.entries())
         runPhase(clients, phase, isMixed, new Stream(seed, "load", i));
       network.isFlaky = false;
-      clients.wait(clients.life.timeoutMs, () => clients.isIdle);
+      clients.wait(clients.isIdle ? 0 : clients.life.timeoutMs, () => clients.isIdle);
       return awaitService(clients);
     };
     return { clients, run };

@@ -1,5 +1,5 @@
 import { type ClaimReader, checkClaims, type DurabilityClaim } from "#lib/harness";
-import type { Invariant, NodeId } from "#lib/sim";
+import { type Invariant, earlySendMark as mark, type NodeId } from "#lib/sim";
 import type { ServerMessage, ServerRequest } from "#protocol/01-first-node";
 import { anomalies } from "../rules.ts";
 
@@ -53,7 +53,7 @@ class CounterClaims implements ClaimReader<ServerMessage> {
     return {
       subject: counter,
       clues: [counter, `:${value}`],
-      anomaly: anomalies.lostWrite.citing({ type: "Ok", requestId, mark: "not durable yet" }).of(counter),
+      anomaly: anomalies.lostWrite.citing({ ...reply, receiver: to, mark }).of(counter),
       action: `s1 told ${to} that ${counter} is ${value}`,
       describeLoss: (s1) => {
         if (this.#traffic.get(counter) !== traffic) return undefined;
@@ -78,9 +78,7 @@ class CounterClaims implements ClaimReader<ServerMessage> {
     return {
       subject: `request ${requestId}`,
       clues: [String(requestId)],
-      anomaly: anomalies.lostReply
-        .citing({ type: "Rejected", requestId, mark: "not durable yet" })
-        .of(counter),
+      anomaly: anomalies.lostReply.citing({ type: "Rejected", requestId, mark }).of(counter),
       action: `s1 rejected ${client}'s request ${requestId}`,
       describeLoss: (s1) => {
         if (!this.#mustRemember(request)) return undefined;

@@ -1,4 +1,4 @@
-import { checkHostileKeys } from "#engine/testkit/index.ts";
+import { checkHostileKeys, type KeyedStore } from "#engine/testkit/index.ts";
 import type { Exercise, ReadReply } from "#protocol/04-quorum-store";
 import { anomalies } from "../rules.ts";
 import { baseConfig } from "../scenarios/rows.ts";
@@ -6,7 +6,7 @@ import { operationMs, ReplicaHarness } from "./replica-harness.ts";
 
 /** n1 is the only replica and also the coordinator, so its disk has the records of both roles. */
 export function checkReplicaKeys({ Replica }: Exercise): void {
-  checkHostileKeys(anomalies.keyCollision, () => {
+  const createStore = (): KeyedStore => {
     const n1 = new ReplicaHarness(Replica, { ...baseConfig, replicas: ["n1"], w: 1, r: 1 });
     const run = (type: "Put" | "Get", key: string, value?: string) => {
       n1.allSent.length = 0;
@@ -25,5 +25,6 @@ export function checkReplicaKeys({ Replica }: Exercise): void {
       reload: () => n1.crashAndRestart("all"),
       observe: () => [...n1.node.bufferedDisk.records.keys()],
     };
-  });
+  };
+  checkHostileKeys(anomalies.keyCollision, createStore, anomalies.lostWrite);
 }

@@ -1,8 +1,9 @@
 import { type ClaimReader, checkClaims, type DurabilityClaim, type RestartedNode } from "#lib/harness";
-import { app, type Invariant, type NodeId } from "#lib/sim";
+import { app, type Invariant, earlySendMark as mark, type NodeId } from "#lib/sim";
 import type {
   Message,
   ReplicaConfig,
+  ReplicaRead,
   ReplicaWrite,
   Row,
   Version,
@@ -10,8 +11,6 @@ import type {
 } from "#protocol/04-quorum-store";
 import { anomalies } from "../rules.ts";
 import { formatEntry, formatRow, formatVersion, isOlder, toRow } from "./rows.ts";
-
-const mark = "not durable yet";
 
 /** Returns the invariant that these replicas can lose no row, counter or opId that they have let anyone see. */
 export function checkQuorumClaims(
@@ -67,7 +66,7 @@ class ReplicaClaims implements ClaimReader<Message> {
       case "ReplicaWrite":
         return this.#claimCounter(to, message);
       case "ReplicaRead":
-        return this.#claimOpId(to, message.opId);
+        return this.#claimOpId(to, message);
       default:
         return undefined;
     }
@@ -135,14 +134,14 @@ class ReplicaClaims implements ClaimReader<Message> {
     return undefined;
   }
 
-  #claimOpId(to: NodeId, opId: string): DurabilityClaim<Message> | undefined {
+  #claimOpId(to: NodeId, { opId, key }: ReplicaRead): DurabilityClaim<Message> | undefined {
     if (this.#opIds.has(opId)) return undefined;
     this.#opIds.add(opId);
     const self = this.#self;
     return {
       subject: "the opIds",
       clues: [],
-      anomaly: anomalies.reusedOpId.citing({ sender: self, type: "ReplicaRead", opId, mark }).of(self),
+      anomaly: anomalies.reusedOpId.citing({ sender: self, type: "ReplicaRead", opId, key, mark }).of(self),
       action: `${self} sent ${to} a ReplicaRead with the opId ${opId}`,
       describeLoss: (node) => {
         const read = node.ask(

@@ -80,11 +80,11 @@ function loseDisk(sim: Simulation, id: NodeId): void {
 function checkDurability(history: KeyHistory, lost: readonly NodeId[]): true | Violation {
   const [first] = history.operations;
   const unknown = history.operations.find(({ outcome }) => outcome !== "ok");
-  if (!first || unknown || history.operations.length < 4) {
-    return unknown
-      ? `expected ${unknown.process}'s ${formatAction(unknown.input)} to succeed, got ${formatOutcome(unknown)}.`
-      : "fewer than 4 operations ran.";
+  if (unknown) {
+    const text = `expected ${unknown.process}'s ${formatAction(unknown.input)} to succeed, got ${formatOutcome(unknown)}.`;
+    return { anomaly: anomalies.stalledOperation.of(unknown.input.key), text, operations: [unknown.id] };
   }
+  if (!first || history.operations.length < 4) return "fewer than 4 operations ran.";
   for (const { id, input, output } of history.operations.slice(2)) {
     if (output?.value === `${input.key}.1`) continue;
     const text =

@@ -1,5 +1,5 @@
 import { fail, maxBatchMs, type NodeDriver } from "#engine/testkit/index.ts";
-import { app, type Effect, type NodeId } from "#lib/sim";
+import { app, type Effect, earlySendMark, type NodeId } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type {
   Outcome,
@@ -184,7 +184,9 @@ export class ParticipantContract {
     if (!hasVoted && outcome === "abort" && !txn.hasReceivedCommit) return;
     if (outcome === "abort" && txn.hasReceivedCommit)
       fail(
-        anomalies.reversedCommit.of(txn.id),
+        anomalies.reversedCommit
+          .citing({ sender: "p1", type: "Ack", id: txn.id, mark: earlySendMark })
+          .of(txn.id),
         `p1 had received Commit for ${txn.describe()}${this.#describeAck(txn)}, but ${report}`,
       );
     if (!(outcome === "commit" ? txn.hasReceivedCommit : txn.hasReceivedAbort))

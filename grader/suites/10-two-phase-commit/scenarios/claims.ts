@@ -1,9 +1,10 @@
 import { type ClaimReader, checkClaims, type DurabilityClaim, type RestartedNode } from "#lib/harness";
-import type { Invariant, NodeId } from "#lib/sim";
+import { app, type Invariant, earlySendMark as mark, type NodeId } from "#lib/sim";
 import type {
   Account,
   Action,
   Add,
+  Prepare,
   TransactionId,
   Vote,
   Work,
@@ -11,8 +12,6 @@ import type {
 } from "#protocol/10-two-phase-commit";
 import { anomalies } from "../rules.ts";
 import type { Message } from "./invariants.ts";
-
-const mark = "not durable yet";
 
 /** How long a restarted coordinator has to resend a Commit, in ms. It is the grace period of a pace. */
 const resendMs = 65_000;
@@ -83,7 +82,7 @@ class ParticipantClaims implements ClaimReader<Message> {
       subject: id,
       clues: [id],
       anomaly: (isAck ? anomalies.prematureAck : anomalies.lostWrite)
-        .citing({ sender: self, type, id, mark })
+        .citing({ sender: self, type, id, mark, ...(!isAck && { outcome: "commit" }) })
         .of(id),
       action: isAck
         ? `${self} acknowledged the commit of ${id}`
@@ -123,7 +122,7 @@ class CoordinatorClaims implements ClaimReader<Message> {
   onSend(to: NodeId, message: Message): DurabilityClaim<Message> | undefined {
     if (message.type === "Prepare" && !this.#unacknowledged.has(message.id)) {
       this.#unacknowledged.set(message.id, new Set(message.participants));
-      return this.#claimId(to, message.id);
+      return this.#claimId(to, message);
     }
     const isCommit =
       message.type === "Commit" || (message.type === "SubmitResult" && message.outcome === "commit");
@@ -143,14 +142,14 @@ class CoordinatorClaims implements ClaimReader<Message> {
     };
   }
 
-  #claimId(to: NodeId, id: TransactionId): DurabilityClaim<Message> {
+  #claimId(to: NodeId, { id, work }: Prepare<unknown>): DurabilityClaim<Message> {
     return {
       subject: "the IDs",
       clues: [],
-      anomaly: anomalies.reusedId.citing({ sender: "c", type: "Prepare", id, mark }).of(id),
+      anomaly: anomalies.reusedId.citing({ sender: "c", type: "Prepare", id, work, mark }).of(id),
       action: `c sent ${to} a Prepare for ${id}`,
       describeLoss: (node) => {
-        node.deliver("app", { type: "Submit", requestId: "audit", work: { p1: "audit" } });
+        node.deliver(app, { type: "Submit", requestId: "audit", work: { p1: "audit" } });
         const next = node.awaitMessage({ type: "Prepare", work: "audit" })?.id;
         return next !== undefined && this.#unacknowledged.has(next)
           ? `it gave a new transaction the ID ${next}, which it had already used`

@@ -1,5 +1,12 @@
 import type { CrashSuspicion, DurabilityWatcher } from "#lib/harness";
-import { app, type DiskImage, type DiskWrite, type Effect, type NodeId } from "#lib/sim";
+import {
+  app,
+  type DiskImage,
+  type DiskWrite,
+  type Effect,
+  earlySendMark as mark,
+  type NodeId,
+} from "#lib/sim";
 import type {
   AppendEntries,
   AppendEntriesReply,
@@ -226,8 +233,6 @@ export class RaftDurabilityWatcher implements DurabilityWatcher<RaftMessage> {
     return this.#askers.find((id) => id !== except) as NodeId;
   }
 }
-
-const mark = "not durable yet";
 
 function createHeartbeat(term: number, prevLogIndex: number, prevLogTerm: number): AppendEntries {
   return { type: "AppendEntries", term, prevLogIndex, prevLogTerm, entries: [], leaderCommit: 0 };
