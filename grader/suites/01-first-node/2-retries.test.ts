@@ -17,6 +17,7 @@ import type { Add, ClientMessage, Done, Exercise, Operation, ServerRequest } fro
 import * as work from "#work/01-first-node";
 import { ClientHarness } from "./directed/client-harness.ts";
 import { checkDeadlines, checkLongOutage, checkRetriedOperations } from "./directed/client-runs.ts";
+import { checkClientLoad } from "./directed/load.ts";
 import { checkClientLife } from "./directed/long-life.ts";
 import { ClientModel, type ClientModelOptions } from "./model/client.ts";
 import { anomalies } from "./rules.ts";
@@ -461,6 +462,8 @@ describe("The whole part", () => {
   test("every call completes once, on time and correctly, under random faults", async () => {
     await fuzz(scenarios.retry, exercise);
   });
+
+  test("under load, no crash can make the client reuse a request ID", () => checkClientLoad(work));
 
   test("it keeps serving, and serves again after a long outage", () => checkClientLife(exercise));
 });

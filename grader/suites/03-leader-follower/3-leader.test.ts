@@ -3,6 +3,7 @@ import { checkNode, checkNodeRun, fuzz, runScenario } from "#engine/testkit/inde
 import type { StreamMessage } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
 import { checkLeaderKeys } from "./directed/hostile-keys.ts";
+import { checkLeaderLoad } from "./directed/load.ts";
 import { checkLeaderLife } from "./directed/long-life.ts";
 import { checkCatchUpCrashes, checkLeaderCrashes } from "./directed/runs.ts";
 import { LeaderModel, type LeaderModelOptions } from "./model/leader.ts";
@@ -95,6 +96,8 @@ describe("The whole part", () => {
   });
 
   test("any string works as a key or a value", () => checkLeaderKeys(work));
+
+  test("under load, every entry is durable before anyone learns of it", () => checkLeaderLoad(work));
 
   test("it keeps serving, and serves again after a long outage", () => checkLeaderLife(work));
 });

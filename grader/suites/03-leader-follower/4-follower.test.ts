@@ -3,6 +3,7 @@ import { checkNode, checkNodeRun, fuzz, runScenario } from "#engine/testkit/inde
 import type { StreamMessage } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
 import { checkFollowerKeys } from "./directed/hostile-keys.ts";
+import { checkFollowerLoad } from "./directed/load.ts";
 import { checkFollowerLife } from "./directed/long-life.ts";
 import { checkFollowerCrashes } from "./directed/runs.ts";
 import { FollowerModel, type FollowerModelOptions } from "./model/follower.ts";
@@ -76,6 +77,8 @@ describe("The whole part", () => {
     checkFollowerCrashes(work);
     await fuzz(scenarios.follower, work, { minCompleted: 20, runs: 170 });
   });
+
+  test("under load, every entry is durable before it is acknowledged", () => checkFollowerLoad(work));
 
   test("it keeps serving, and serves again after a long outage", () => checkFollowerLife(work));
 });

@@ -4,6 +4,7 @@ import { NodeHarness } from "#lib/sim";
 import type { AcceptorMessage, Exercise } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
 import { checkOldPromise, checkRequestPairs } from "./directed/acceptor.ts";
+import { checkAcceptorLoad } from "./directed/load.ts";
 import { checkAcceptorLife } from "./directed/long-life.ts";
 import { getCommand, listSlots } from "./directed/long-log.ts";
 import { AcceptorModel, type Crashes, PrepareOnlyModel } from "./model/acceptor.ts";
@@ -93,6 +94,8 @@ describe("Step 3: Restarts", () => {
 });
 
 describe("The whole part", () => {
+  test("under load, every promise and vote is durable before it is reported", () => checkAcceptorLoad(work));
+
   test("it keeps serving, and serves again after a long outage", () => checkAcceptorLife(work));
 });
 

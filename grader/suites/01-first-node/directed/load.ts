@@ -1,6 +1,10 @@
 import { type ClientOperation, checkUnderLoad } from "#engine/testkit/index.ts";
-import type { Exercise, Operation, ServerMessage } from "#protocol/01-first-node";
+import { type ClaimReader, checkClaims, type DurabilityClaim } from "#lib/harness";
+import { app, earlySendMark, type NodeId } from "#lib/sim";
+import type { ClientMessage, Exercise, Operation, ServerMessage } from "#protocol/01-first-node";
+import { anomalies } from "../rules.ts";
 import { checkCounterClaims } from "../scenarios/claims.ts";
+import { defineClientLife } from "./long-life.ts";
 
 export function checkServerLoad(Server: Exercise["Server"], { isIdempotent = false } = {}): void {
   checkUnderLoad<ServerMessage>(() => {
@@ -31,4 +35,39 @@ export function checkServerLoad(Server: Exercise["Server"], { isIdempotent = fal
       timeoutMs: 50,
     };
   });
+}
+
+class RequestIdClaims implements ClaimReader<ClientMessage> {
+  readonly #usedIds = new Set<number>();
+
+  onSend(_to: NodeId, request: ClientMessage): DurabilityClaim<ClientMessage> | undefined {
+    if ((request.type !== "Add" && request.type !== "Read") || this.#usedIds.has(request.requestId))
+      return undefined;
+    this.#usedIds.add(request.requestId);
+    return {
+      subject: "the IDs",
+      clues: [],
+      anomaly: anomalies.reusedId.citing({ ...request, mark: earlySendMark }).of("c1"),
+      action: `c1 sent a request with the ID ${request.requestId}`,
+      describeLoss: (c1) => {
+        const call: ClientMessage = {
+          type: "Call",
+          callId: "audit",
+          operation: { type: "Add", counter: "audit", amount: 1 },
+          timeoutMs: 1000,
+        };
+        const id = c1.ask(app, call, { type: "Add", counter: "audit" })?.requestId;
+        return id !== undefined && this.#usedIds.has(id)
+          ? `it gave a new call the ID ${id}, which it had already used`
+          : undefined;
+      },
+    };
+  }
+}
+
+export function checkClientLoad(work: Exercise): void {
+  checkUnderLoad<ClientMessage>(() => ({
+    ...defineClientLife(work),
+    invariants: [checkClaims(anomalies.reusedId, { c1: new RequestIdClaims() }, ["s1"])],
+  }));
 }

@@ -1,4 +1,4 @@
-import { type ClientOperation, checkLongLife } from "#engine/testkit/index.ts";
+import { type ClientOperation, checkLongLife, type LongLife } from "#engine/testkit/index.ts";
 import type { ClientMessage, Exercise, Operation, Outcome, ServerMessage } from "#protocol/01-first-node";
 
 const deposit: Operation = { type: "Add", counter: "seats", amount: 1 };
@@ -31,7 +31,11 @@ export function checkServerLife(Server: Exercise["Server"]): void {
   });
 }
 
-export function checkClientLife({ Client }: Exercise): void {
+export function checkClientLife(work: Exercise): void {
+  checkLongLife(() => defineClientLife(work));
+}
+
+export function defineClientLife({ Client }: Exercise): LongLife<ClientMessage> {
   const call =
     (operation: Operation, outcome: Outcome): ClientOperation<ClientMessage> =>
     (id) => [
@@ -41,7 +45,7 @@ export function checkClientLife({ Client }: Exercise): void {
         ok: { outcome },
       },
     ];
-  checkLongLife<ClientMessage>(() => ({
+  return {
     server: "c1",
     nodes: { c1: () => new Client({ server: "s1", baseMs: 50, capMs: 200 }) },
     peers: ["s1"],
@@ -56,5 +60,5 @@ export function checkClientLife({ Client }: Exercise): void {
     outages: [{ description: "s1 was unreachable", drops: () => true }],
     losses: [{ operation: "Read", message: { type: "Read" } }],
     timeoutMs: 400,
-  }));
+  };
 }

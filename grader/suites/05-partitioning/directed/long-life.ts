@@ -64,6 +64,7 @@ export function checkRouterLife({ Router }: Exercise): void {
         { description: "the servers were unreachable", drops: (_message, _from, to) => to.startsWith("n") },
         { description: "the directory was unreachable", drops: (_message, _from, to) => to === "d" },
       ],
+      losses: [{ operation: "command", message: { type: "Request" } }],
       timeoutMs: 200,
       batchSize: 4,
       outageSize: 100,

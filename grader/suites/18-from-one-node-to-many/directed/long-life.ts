@@ -59,6 +59,7 @@ export function checkGatewayLife({ Gateway }: Exercise): void {
         description: `the ${store} store was unreachable`,
         drops: (_message, _from, to) => to === store,
       })),
+      losses: [{ operation: "Get", message: { type: "Read" } }],
       timeoutMs: 300,
     };
   });
