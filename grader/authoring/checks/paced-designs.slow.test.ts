@@ -5,6 +5,7 @@ import { listCoreChapters, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { minorTestsHeading } from "#engine/course/rubric.ts";
 import { Grader } from "#engine/runner/grader.ts";
+import { breaksGuarantee } from "#engine/runner/points.ts";
 import { formatTestMessage, type PartVerdict } from "#engine/runner/score.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
 import { gradeWrapped } from "./wrapped-solutions/grade-wrapped.ts";
@@ -18,7 +19,9 @@ afterAll(() => grader.close());
 
 function listMainFailures({ rubric, tests }: PartVerdict): string[] {
   return tests
-    .filter(({ status }, i) => status !== "passed" && rubric.headings?.[i] !== minorTestsHeading)
+    .filter(({ status, outcome }, i) =>
+      rubric.headings?.[i] === minorTestsHeading ? breaksGuarantee(outcome.anomaly) : status !== "passed",
+    )
     .map((failed) => `${failed.id}: ${formatTestMessage(failed)}`);
 }
 

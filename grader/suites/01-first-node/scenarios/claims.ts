@@ -3,11 +3,10 @@ import { type Invariant, earlySendMark as mark, type NodeId } from "#lib/sim";
 import type { ServerMessage, ServerRequest } from "#protocol/01-first-node";
 import { anomalies } from "../rules.ts";
 
-/** The Adds that a counter has been sent since it was last idle. They may take effect in any order. */
+/** The numbers of Adds that a counter has been sent. They may take effect in any order. */
 interface CounterTraffic {
-  pendingCount: number;
-  hasCredit: boolean;
-  hasDebit: boolean;
+  creditCount: number;
+  debitCount: number;
 }
 
 /** The client in whose name an experiment asks. It has no session that a question could disturb. */
@@ -32,20 +31,15 @@ class CounterClaims implements ClaimReader<ServerMessage> {
     if (request.type !== "Add" && request.type !== "Read") return;
     this.#requests.set(request.requestId, request);
     this.#lowWaterMark = Math.max(this.#lowWaterMark, request.firstIncomplete);
-    const { counter } = request;
-    if (!this.#traffic.get(counter)?.pendingCount)
-      this.#traffic.set(counter, { pendingCount: 0, hasCredit: false, hasDebit: false });
-    const traffic = this.#traffic.get(counter) as CounterTraffic;
-    traffic.pendingCount++;
-    traffic.hasCredit ||= request.type === "Add" && request.amount > 0;
-    traffic.hasDebit ||= request.type === "Add" && request.amount < 0;
+    const traffic = this.#traffic.getOrInsert(request.counter, { creditCount: 0, debitCount: 0 });
+    if (request.type === "Add" && request.amount > 0) traffic.creditCount++;
+    if (request.type === "Add" && request.amount < 0) traffic.debitCount++;
   }
 
   onSend(to: NodeId, reply: ServerMessage): DurabilityClaim<ServerMessage> | undefined {
     const request = this.#requests.get(reply.requestId);
     const traffic = request && this.#traffic.get(request.counter);
     if (!traffic) return undefined;
-    traffic.pendingCount = Math.max(0, traffic.pendingCount - 1);
     if (reply.type === "Rejected") return this.#claimRejection(to, request);
     if (reply.type !== "Ok") return undefined;
     const { counter, requestId } = request;
@@ -56,11 +50,11 @@ class CounterClaims implements ClaimReader<ServerMessage> {
       anomaly: anomalies.lostWrite.citing({ ...reply, receiver: to, mark }).of(counter),
       action: `s1 told ${to} that ${counter} is ${value}`,
       describeLoss: (s1) => {
-        if (this.#traffic.get(counter) !== traffic) return undefined;
         const read = { type: "Read", requestId: 1, firstIncomplete: 1, counter } as const;
         const actual = s1.ask(auditor, read, { type: "Ok", requestId: 1 })?.value ?? value;
-        // An Add that is still in flight may have moved the counter on, but only in its own direction.
-        if ((actual < value && !traffic.hasDebit) || (actual > value && !traffic.hasCredit))
+        // Other Adds may have moved the counter on, so a value is binding only if they all lead the same way.
+        const canOnlyFall = traffic.creditCount === 1 && value > 0;
+        if ((actual < value && traffic.debitCount === 0) || (actual > value && canOnlyFall))
           return `a Read of ${counter} returned ${actual}. Expected a write and a sync before the Ok`;
         if (!this.#mustRemember(request)) return undefined;
         const repeated = s1.ask(to, request, { type: "Ok", requestId })?.value ?? value;

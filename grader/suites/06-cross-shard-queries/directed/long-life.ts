@@ -24,6 +24,7 @@ export function checkRouterLife({ Router }: Exercise): void {
       "query of no shard": ask([]),
     },
     outages: [{ description: "s2 was unreachable", drops: (_message, _from, to) => to === "s2" }],
+    losses: [{ operation: "query of both shards", message: { type: "Select" } }],
     timeoutMs: 400,
   }));
 }
