@@ -21,6 +21,8 @@ export interface ClaimReader<Message> {
   onReceive?(from: NodeId, message: Message): void;
   /** Runs for each message that leaves the node, including those to its application. */
   onSend(to: NodeId, message: Message): DurabilityClaim<Message> | undefined;
+  /** Returns a test that each request in progress takes effect whole or not at all, if a crash falls between two writes. */
+  suspectTornBatch?(): CrashSuspicion<Message> | undefined;
 }
 
 /** Bounds the cost for a node whose timers or disk keys have no pattern, so that every way looks new. */
@@ -90,10 +92,16 @@ class ClaimSampler<Message> implements DurabilityWatcher<Message> {
   }
 
   #onWrite(change: DiskWrite): CrashSuspicion<Message>[] | undefined {
-    this.#unsyncedText += JSON.stringify(change);
+    const text = JSON.stringify(change);
+    this.#unsyncedText += text;
     this.#extendPath(change.write === "set" ? toPattern(Object.keys(change.records)[0] ?? "") : change.write);
-    if (change.write !== "dropHead" && change.write !== "truncate") return undefined;
-    return this.#testAgain("discarded part of its log")?.map((claim) => ({ ...claim, keepsLog: true }));
+    if (change.write === "dropHead" || change.write === "truncate")
+      return this.#testAgain("discarded part of its log")?.map((claim) => ({ ...claim, keeps: "log" }));
+    // A batch that is split by size has larger writes than usual.
+    const way = `${this.#path} ${Math.clz32(text.length)}`;
+    const suspicion =
+      this.#reader.suspectTornBatch && this.#isSampled(way, 1) && this.#reader.suspectTornBatch();
+    return suspicion ? [{ ...suspicion, keeps: "all" }] : undefined;
   }
 
   #onSync(): CrashSuspicion<Message>[] | undefined {

@@ -5,6 +5,7 @@
 import {
   type Anomaly,
   type DiskImage,
+  type DiskWrite,
   DurableDisk,
   type Effect,
   type Invariant,
@@ -22,8 +23,8 @@ export interface CrashSuspicion<Message> {
   readonly anomaly: Anomaly;
   /** Says what the node has just done, as in "n1 voted for n2 in term 3". */
   readonly action: string;
-  /** Makes the crash keep the unsynced changes to the log. It always loses the other unsynced writes. */
-  readonly keepsLog?: boolean;
+  /** The unsynced writes that the crash keeps: the changes to the log, or all that it can. By default, it loses them all. */
+  readonly keeps?: "log" | "all";
   /** Questions the restarted node. If its answers prove a loss, returns a clause such as "it voted for n3 in the same term". */
   describeLoss(node: RestartedNode<Message>): string | undefined;
 }
@@ -86,9 +87,10 @@ function tryCrash<Message>(
     if (each.effect === "write") before.write(each.change);
     else if (each.effect === "sync") before.sync();
   }
+  const isKept = ({ write }: DiskWrite) =>
+    suspicion.keeps === "all" || (suspicion.keeps === "log" && write !== "set" && write !== "delete");
   const survivingWrites = before.unsynced.reduce(
-    (mask, { write }, i) =>
-      suspicion.keepsLog && write !== "set" && write !== "delete" ? mask | (1 << i) : mask,
+    (mask, write, i) => (isKept(write) ? mask | (1 << i) : mask),
     0,
   );
   const options = { self, peers, nowMs, startsDown: true, disk: before };

@@ -3,6 +3,7 @@ import {
   assertThat,
   checkSteadyStream,
   fuzz,
+  largeCount,
   maxBatchMs,
   runScenario,
   vary,
@@ -333,7 +334,7 @@ describe("Step 8: Operation IDs", () => {
     const keyByOpId = new Map<string, string>();
     for (let incarnation = 1; incarnation <= 30; incarnation++) {
       // The key identifies the operation, so that we can tell a retry from a reused ID.
-      const count = incarnation === 1 ? varyNumber(300, 300, 320) : 12;
+      const count = incarnation === 1 ? largeCount + varyNumber(0, 0, 20) : 12;
       for (let i = 1; i <= count; i++) n6.submit("Get", vary(`/${incarnation}/${i}`));
       n6.settle();
       for (const { opId, key } of n6.listSent("ReplicaRead")) {

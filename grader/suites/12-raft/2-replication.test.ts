@@ -219,7 +219,8 @@ describe("The whole part", () => {
     await fuzz(scenarios.unreliableAgreement, work, { minCompleted: 4, runs: 120 });
   });
 
-  test("it keeps serving, and serves again after a long outage", () => checkReplicationLife(work));
+  test("it keeps serving, and serves again after a long outage", () =>
+    checkReplicationLife(work, { lags: true }));
 });
 
 describe("Costs and conventions", () => {

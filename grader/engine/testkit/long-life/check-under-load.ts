@@ -1,5 +1,5 @@
 import { Stream } from "#lib/random";
-import type { Adversary } from "#lib/sim";
+import type { Adversary, NodeId } from "#lib/sim";
 import type { Trace } from "#lib/trace";
 import { fail } from "../assert.ts";
 import type { Choices } from "../choices.ts";
@@ -35,17 +35,16 @@ const plans: readonly LoadPlan[] = [
     isMixed: true,
     syncMs: 0,
     phases: [
-      { size: 40, gapMs: 4 },
-      { size: 80, gapMs: 0.5 },
-      { size: 40, gapMs: 0 },
+      { size: 130, gapMs: 1.5 },
+      { size: 90, gapMs: 0 },
     ],
   },
   {
     isMixed: true,
     syncMs: 2,
     phases: [
-      { size: 60, gapMs: 2 },
-      { size: 140, gapMs: 0.25 },
+      { size: 20, gapMs: 6 },
+      { size: 130, gapMs: 0.25 },
     ],
   },
 ];
@@ -55,7 +54,7 @@ const restMs = 30;
 
 /**
  * Checks a system's invariants under bursts and sustained loads. Give it `checkClaims` as one of them, and list first the
- * operation that writes most. The system may refuse or delay any request under load, but must serve again afterward.
+ * operation that writes most. A node whose ID ends in 3 is farther away than the others. The system may refuse or delay any request under load, but must serve again afterward.
  *
  * @throws AssertionFailure if an invariant is violated, a handler fails, or the system stops serving.
  * @example
@@ -88,7 +87,7 @@ function checkPlan<Message>(
     const clients = new LifeClients(define, {
       seed,
       syncMs,
-      delayMs: 1,
+      delayMs: getDelayMs,
       adversary: network,
       ...(recorder && { recorder }),
     });
@@ -118,6 +117,11 @@ function checkPlan<Message>(
       record(shown.clients.sim, shown.run, stop?.shownUntilMs);
   }
   if (stop) fail(stop.anomaly, stop.text);
+}
+
+/** If all replicas were equally near, a write that one has would be on the others too, which would hide a miscount. */
+function getDelayMs(_from: NodeId, to: NodeId): number {
+  return to.endsWith("3") ? 6 : 1;
 }
 
 function runPhase<Message>(

@@ -31,6 +31,8 @@ export interface LongOutage<Message> {
   readonly crashed?: readonly NodeId[];
   /** Whether a quorum survives it, so that the system must keep serving meanwhile. */
   readonly isSurvivable?: boolean;
+  /** How many times longer it is than usual, with as many times the operations. @default 1 */
+  readonly scale?: number;
   begin?(): void;
   end?(): void;
 }

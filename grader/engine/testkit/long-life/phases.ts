@@ -56,7 +56,7 @@ export function runPhases<Message>(
     if (index !== (onlyOutage ?? index)) continue;
     const period = { index, description: outage.description, startMs: sim.now };
     clients.beginOutage(outage);
-    for (let count = 0; count < outageSize; count += batchSize) {
+    for (let count = 0; count < outageSize * (outage.scale ?? 1); count += batchSize) {
       startBatch();
       clients.wait(timeoutMs);
     }

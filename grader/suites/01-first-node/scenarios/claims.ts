@@ -1,6 +1,7 @@
-import { type ClaimReader, checkClaims, type DurabilityClaim } from "#lib/harness";
+import { type ClaimReader, type CrashSuspicion, checkClaims, type DurabilityClaim } from "#lib/harness";
 import { type Invariant, earlySendMark as mark, type NodeId } from "#lib/sim";
-import type { ServerMessage, ServerRequest } from "#protocol/01-first-node";
+import { pluralize } from "#lib/text";
+import type { Add, ServerMessage, ServerRequest } from "#protocol/01-first-node";
 import { anomalies } from "../rules.ts";
 
 /** The numbers of Adds that a counter has been sent. They may take effect in any order. */
@@ -21,6 +22,8 @@ class CounterClaims implements ClaimReader<ServerMessage> {
   readonly #isIdempotent: boolean;
   readonly #requests = new Map<number, ServerRequest>();
   readonly #traffic = new Map<string, CounterTraffic>();
+  /** The unanswered Adds that are the first for their counters. */
+  readonly #openingAdds = new Map<number, Add>();
   #lowWaterMark = 0;
 
   constructor(isIdempotent: boolean) {
@@ -31,12 +34,36 @@ class CounterClaims implements ClaimReader<ServerMessage> {
     if (request.type !== "Add" && request.type !== "Read") return;
     this.#requests.set(request.requestId, request);
     this.#lowWaterMark = Math.max(this.#lowWaterMark, request.firstIncomplete);
+    if (request.type === "Add" && !this.#traffic.has(request.counter))
+      this.#openingAdds.set(request.requestId, request);
     const traffic = this.#traffic.getOrInsert(request.counter, { creditCount: 0, debitCount: 0 });
     if (request.type === "Add" && request.amount > 0) traffic.creditCount++;
     if (request.type === "Add" && request.amount < 0) traffic.debitCount++;
   }
 
+  suspectTornBatch(): CrashSuspicion<ServerMessage> | undefined {
+    const isAlone = ({ counter }: Add) => this.#traffic.get(counter)?.creditCount === 1;
+    const adds = [...this.#openingAdds.values()].filter(
+      (add) => add.amount > 0 && isAlone(add) && this.#mustRemember(add),
+    );
+    if (adds.length === 0) return undefined;
+    return {
+      anomaly: anomalies.lostReply.of("s1"),
+      action: `s1 made a write with ${pluralize(adds.length, "Add")} in progress`,
+      describeLoss(s1) {
+        for (const add of adds) {
+          const { requestId, counter, amount } = add;
+          const value = s1.ask("c1", add, { type: "Ok", requestId })?.value ?? amount;
+          if (value !== amount)
+            return `c1 retried its only Add to ${counter}, of ${amount}, and got ${value}. Expected an update and its reply to be in one write`;
+        }
+        return undefined;
+      },
+    };
+  }
+
   onSend(to: NodeId, reply: ServerMessage): DurabilityClaim<ServerMessage> | undefined {
+    this.#openingAdds.delete(reply.requestId);
     const request = this.#requests.get(reply.requestId);
     const traffic = request && this.#traffic.get(request.counter);
     if (!traffic) return undefined;

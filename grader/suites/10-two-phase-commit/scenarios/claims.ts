@@ -1,5 +1,12 @@
-import { type ClaimReader, checkClaims, type DurabilityClaim, type RestartedNode } from "#lib/harness";
+import {
+  type ClaimReader,
+  type CrashSuspicion,
+  checkClaims,
+  type DurabilityClaim,
+  type RestartedNode,
+} from "#lib/harness";
 import { app, type Invariant, earlySendMark as mark, type NodeId } from "#lib/sim";
+import { pluralize } from "#lib/text";
 import type {
   Account,
   Action,
@@ -30,6 +37,11 @@ class ParticipantClaims implements ClaimReader<Message> {
   /** For each account, the last add that it has been told to commit. */
   readonly #lastAdds = new Map<string, Add>();
 
+  /** For each account, the balance that its last yes vote on an add would lead to. */
+  readonly #outcomes = new Map<string, { readonly id: TransactionId; readonly balance: number }>();
+  /** The transactions whose Commit it has yet to acknowledge. */
+  readonly #committing = new Set<TransactionId>();
+
   constructor(self: NodeId) {
     this.#self = self;
   }
@@ -40,12 +52,41 @@ class ParticipantClaims implements ClaimReader<Message> {
     if (message.type === "Commit" && !this.#ended.has(message.id))
       for (const action of this.#works.get(message.id) ?? [])
         if (action.op === "add") this.#lastAdds.set(action.account, action);
+    if (message.type === "Commit") this.#committing.add(message.id);
     this.#ended.add(message.id);
+  }
+
+  suspectTornBatch(): CrashSuspicion<Message> | undefined {
+    const expected = [...this.#outcomes].filter(([, { id }]) => this.#committing.has(id));
+    if (expected.length === 0) return undefined;
+    return {
+      anomaly: anomalies.wrongBalance.of(this.#self),
+      action: `${this.#self} made a write while it was committing ${pluralize(this.#committing.size, "transaction")}`,
+      describeLoss: (node) => {
+        for (const [, { id }] of expected) node.deliver("c", { type: "Commit", id });
+        for (const [account, { id, balance }] of expected) {
+          const found = this.#prepare(node, `audit-${id}`, { op: "read", account })?.result?.[0];
+          if (found && found.balance !== balance)
+            return (
+              `it got the Commit of ${id} again, and a read of ${account} then returned ${found.balance} instead of ${balance}. ` +
+              "Expected a commit's record and its balances to be in one write"
+            );
+        }
+        return undefined;
+      },
+    };
   }
 
   onSend(_to: NodeId, message: Message): DurabilityClaim<Message> | undefined {
     const action = "id" in message ? this.#works.get(message.id)?.at(-1) : undefined;
     if (!action) return undefined;
+    if (message.type === "Ack") this.#committing.delete(message.id);
+    const before =
+      message.type === "Vote" &&
+      !this.#ended.has(message.id) &&
+      (message.result as WorkResult | null)?.at?.(-1);
+    if (before && action.op === "add")
+      this.#outcomes.set(action.account, { id: message.id, balance: before.balance + action.amount });
     if (message.type === "Vote" && message.yes && !this.#ended.has(message.id))
       return this.#claimVote(message.id, action);
     if (message.type === "Ack" || (message.type === "Decided" && message.outcome === "commit"))

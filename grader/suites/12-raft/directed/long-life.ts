@@ -2,6 +2,7 @@ import { checkLongLife, type LongOutage } from "#engine/testkit/index.ts";
 import type { NodeId } from "#lib/sim";
 import type { Apply, Exercise, RaftMessage } from "#protocol/12-raft";
 import { config, numberedIds } from "../scenarios/config.ts";
+import { ClusterObserver } from "../scenarios/observer.ts";
 
 const members = numberedIds(3);
 
@@ -60,6 +61,8 @@ const outages = {
 interface ReplicationOptions {
   /** Whether the outage is a crash of both followers, instead of the faults of the network. */
   readonly crashes?: boolean;
+  /** Whether a follower also falls far behind under one leader, while the logs are checked. */
+  readonly lags?: boolean;
   readonly compacts?: boolean;
   readonly maxEntries?: number;
 }
@@ -67,7 +70,7 @@ interface ReplicationOptions {
 /** A command counts as served once all three servers have applied it. */
 export function checkReplicationLife(
   { Raft }: Exercise,
-  { crashes = false, compacts = false, maxEntries = 1_000_000 }: ReplicationOptions = {},
+  { crashes = false, lags = false, compacts = false, maxEntries = 1_000_000 }: ReplicationOptions = {},
 ): void {
   checkLongLife<RaftMessage>(() => {
     const appliedIndexes = new Map(members.map((id) => [id, 0]));
@@ -81,6 +84,14 @@ export function checkReplicationLife(
       begin: findFollowers,
       drops: (_message, from, to) => from === followers[0] || to === followers[0],
     };
+    // The follower still hears the leader, so it starts no election.
+    const lag: LongOutage<RaftMessage> = {
+      description: "every reply from one follower was lost",
+      begin: findFollowers,
+      drops: (_message, from) => from === followers[0],
+      scale: 2.5,
+    };
+    const servers = Object.fromEntries(members.map((id) => [id, members]));
     const crash: LongOutage<RaftMessage> = {
       description: "both followers were down",
       begin: findFollowers,
@@ -117,7 +128,10 @@ export function checkReplicationLife(
           yield { reply: () => members.every((member) => (appliedIndexes.get(member) ?? 0) >= index) };
         },
       },
-      outages: crashes ? [crash] : [outages.lostReplies, lostFollower, outages.partition],
+      outages: crashes
+        ? [crash]
+        : [outages.lostReplies, lostFollower, outages.partition, ...(lags ? [lag] : [])],
+      invariants: lags ? [new ClusterObserver({ servers, isDurable: false }).invariant()] : [],
       losses: [{ operation: "command", message: { type: "AppendEntries" } }],
       timeoutMs: 500,
     };

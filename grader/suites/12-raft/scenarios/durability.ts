@@ -221,7 +221,7 @@ export class RaftDurabilityWatcher implements DurabilityWatcher<RaftMessage> {
     return {
       anomaly: anomalies.snapshotNotDurable.of(this.#self),
       action: `${this.#self} ${action}`,
-      keepsLog: true,
+      keeps: "log",
       describeLoss: (node) =>
         (node.awaitMessage({ type: "Restore" })?.lastIncludedIndex ?? -1) >= index
           ? undefined

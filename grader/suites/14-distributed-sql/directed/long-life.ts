@@ -156,6 +156,8 @@ export function checkGatewayLife({ Gateway }: Exercise, operations: Operations):
           drops: ({ type }) => type === "Commit" || type === "Rollback",
         },
       ],
+      losses:
+        "SELECT" in operations ? [{ operation: "write to two shards", message: { type: "Prewrite" } }] : [],
       timeoutMs: 300,
     };
   });
