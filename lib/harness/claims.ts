@@ -27,6 +27,8 @@ export interface ClaimReader<Message> {
 
 /** Bounds the cost for a node whose timers or disk keys have no pattern, so that every way looks new. */
 const maxExperiments = 600;
+/** A write whose JSON is longer than this probably holds a batch. */
+const maxRecordLength = 1000;
 
 /**
  * Returns an invariant that crashes a copy of a node just as a claim leaves it, and asks the copy whether the claim holds.
@@ -100,7 +102,9 @@ class ClaimSampler<Message> implements DurabilityWatcher<Message> {
     // A batch that is split by size has larger writes than usual.
     const way = `${this.#path} ${Math.clz32(text.length)}`;
     const suspicion =
-      this.#reader.suspectTornBatch && this.#isSampled(way, 1) && this.#reader.suspectTornBatch();
+      this.#reader.suspectTornBatch &&
+      this.#isSampled(way, text.length > maxRecordLength) &&
+      this.#reader.suspectTornBatch();
     return suspicion ? [{ ...suspicion, keeps: "all" }] : undefined;
   }
 
@@ -129,7 +133,10 @@ class ClaimSampler<Message> implements DurabilityWatcher<Message> {
     }
     const places = claim.clues.map((clue) => this.#locate(clue));
     // A clue that is unsynced, or that is nowhere because the batch is still in memory, deserves more experiments.
-    const isSuspect = !isRepeat && places.some((place) => place !== "synced");
+    const isSuspect =
+      places.length === 0
+        ? this.#unsyncedText !== ""
+        : !isRepeat && places.some((place) => place !== "synced");
     const batchScale = Math.clz32(this.#sendCount) >> 1;
     const way = [
       this.#path,
@@ -139,7 +146,7 @@ class ClaimSampler<Message> implements DurabilityWatcher<Message> {
       places,
       batchScale,
     ].join();
-    return this.#isSampled(way, isSuspect ? 4 : 1) ? [claim] : undefined;
+    return this.#isSampled(way, isSuspect) ? [claim] : undefined;
   }
 
   #locate(clue: string): "unsynced" | "synced" | "nowhere" {
@@ -150,7 +157,7 @@ class ClaimSampler<Message> implements DurabilityWatcher<Message> {
   /** Returns the claims about the first subject and the latest one, if the handler's path is sampled. */
   #testAgain(action: string): CrashSuspicion<Message>[] | undefined {
     const [first] = this.#claimsBySubject.values();
-    if (!first || !this.#isSampled(this.#path, 1)) return undefined;
+    if (!first || !this.#isSampled(this.#path, false)) return undefined;
     const claims = new Set([first, this.#latestClaim ?? first]);
     return [...claims].map((claim) => {
       // The claim may have been true when it was made.
@@ -163,12 +170,13 @@ class ClaimSampler<Message> implements DurabilityWatcher<Message> {
     });
   }
 
-  /** Counts an occurrence of a way, and returns whether it is one of the first few, or number 4, 16, 64 and so on. */
-  #isSampled(way: string, firstCount: number): boolean {
+  /** Counts an occurrence of a way, and returns whether it is number 1, 4, 16 and so on, or 1, 2, 3, 4, 8, 16 for a suspect. */
+  #isSampled(way: string, isSuspect: boolean): boolean {
     const count = (this.#countsByWay.get(way) ?? 0) + 1;
     this.#countsByWay.set(way, count);
-    const isPowerOfFour = (count & (count - 1)) === 0 && count % 3 === 1;
-    return (count <= firstCount || isPowerOfFour) && ++this.#experimentCount <= maxExperiments;
+    const isPowerOfTwo = (count & (count - 1)) === 0;
+    const isDue = isSuspect ? isPowerOfTwo || count === 3 : isPowerOfTwo && count % 3 === 1;
+    return isDue && ++this.#experimentCount <= maxExperiments;
   }
 }
 

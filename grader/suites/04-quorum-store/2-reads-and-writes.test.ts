@@ -33,7 +33,7 @@ import {
   checkTimeoutClock,
 } from "./directed/edge-cases.ts";
 import { checkReplicaKeys } from "./directed/hostile-keys.ts";
-import { checkQuorumLoad } from "./directed/load.ts";
+import { checkManyCounters, checkQuorumLoad } from "./directed/load.ts";
 import { checkQuorumLife } from "./directed/long-life.ts";
 import { operationMs, ReplicaHarness } from "./directed/replica-harness.ts";
 import {
@@ -394,8 +394,10 @@ describe("The whole part", () => {
 
   test("a key is never mistaken for one of the node's own records", () => checkReplicaKeys(exercise));
 
-  test("under load, every row is durable before it is acknowledged or returned", () =>
-    checkQuorumLoad(exercise));
+  test("under load, every row is durable before it is acknowledged or returned", () => {
+    checkQuorumLoad(exercise);
+    checkManyCounters(exercise);
+  });
 
   test("it keeps serving, and serves again after a long outage", () => checkQuorumLife(exercise));
 });

@@ -13,6 +13,7 @@ import {
   newLeaderSweep,
   reelectedLeaderSweep,
 } from "./directed/leader.ts";
+import { checkRaftLoad } from "./directed/load.ts";
 import { checkReplicationLife } from "./directed/long-life.ts";
 import {
   followLongLog,
@@ -218,6 +219,9 @@ describe("The whole part", () => {
   test("on an unreliable network, five servers agree on every entry", async () => {
     await fuzz(scenarios.unreliableAgreement, work, { minCompleted: 4, runs: 120 });
   });
+
+  test("under load, the logs agree, and only what a majority has is committed", () =>
+    checkRaftLoad(work, { isDurable: false }));
 
   test("it keeps serving, and serves again after a long outage", () =>
     checkReplicationLife(work, { lags: true }));

@@ -54,7 +54,7 @@ const restMs = 30;
 
 /**
  * Checks a system's invariants under bursts and sustained loads. Give it `checkClaims` as one of them, and list first the
- * operation that writes most. A node whose ID ends in 3 is farther away than the others. The system may refuse or delay any request under load, but must serve again afterward.
+ * operation that writes most. A node named n3 is farther away than the others. The system may refuse or delay any request under load, but must serve again afterward.
  *
  * @throws AssertionFailure if an invariant is violated, a handler fails, or the system stops serving.
  * @example
@@ -120,8 +120,9 @@ function checkPlan<Message>(
 }
 
 /** If all replicas were equally near, a write that one has would be on the others too, which would hide a miscount. */
-function getDelayMs(_from: NodeId, to: NodeId): number {
-  return to.endsWith("3") ? 6 : 1;
+function getDelayMs(from: NodeId, to: NodeId): number {
+  if (from === "n3" && to === "n2") return 12;
+  return to === "n3" ? 6 : 1;
 }
 
 function runPhase<Message>(
@@ -139,7 +140,7 @@ function runPhase<Message>(
   let ms = sim.now;
   for (let i = 0; i < size; i++) {
     const noun = random.pick(mix);
-    ms += 2 * gapMs * random.next();
+    ms += gapMs * (0.5 + random.next());
     sim.at(Math.floor(ms), () => clients.start(noun));
   }
   if (size > 0) sim.runUntil(Math.floor(ms) + restMs);

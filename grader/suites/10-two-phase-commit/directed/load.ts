@@ -5,8 +5,11 @@ import { DecisionMonitor } from "../scenarios/decision-monitor.ts";
 import type { Message } from "../scenarios/invariants.ts";
 
 /** There are enough for the largest burst to meet no lock. */
-const accountCount = 331;
-const accounts = Object.fromEntries(Array.from({ length: accountCount }, (_, i) => [`a${i}`, 100]));
+const accountCount = 330;
+const names = Array.from({ length: accountCount }, (_, i) =>
+  i % 3 === 0 ? [`a${i}`, `b${i}`] : `a${i}`,
+).flat();
+const accounts = Object.fromEntries(names.map((name) => [name, 100]));
 const retryMs = 400;
 /** A backlog must not make every transaction time out. */
 const coordinatorConfig = { voteTimeoutMs: 1500, retryMs };
@@ -21,10 +24,12 @@ export function checkParticipantLoad({ Participant }: Exercise): void {
   const transact = (amount: number, type: "Commit" | "Abort", account?: string): ClientOperation<Message> =>
     function* (serial) {
       const id = `c-${serial}`;
+      // With records of two sizes, a batch that is split by size doesn't always split between transactions.
+      const extra = serial % 3 === 0 ? createWork(serial, 1, `b${serial % accountCount}`) : [];
       const request: Message = {
         type: "Prepare",
         id,
-        work: createWork(serial, amount, account),
+        work: [...(amount === 0 ? [] : extra), ...createWork(serial, amount, account)],
         participants: ["p1"],
       };
       const { yes } = (yield { request, reply: { type: "Vote", id }, retryMs }) as Vote;

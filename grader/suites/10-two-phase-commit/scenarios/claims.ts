@@ -63,9 +63,10 @@ class ParticipantClaims implements ClaimReader<Message> {
       anomaly: anomalies.wrongBalance.of(this.#self),
       action: `${this.#self} made a write while it was committing ${pluralize(this.#committing.size, "transaction")}`,
       describeLoss: (node) => {
-        for (const [, { id }] of expected) node.deliver("c", { type: "Commit", id });
+        for (const id of new Set(expected.map(([, outcome]) => outcome.id)))
+          node.deliver("c", { type: "Commit", id });
         for (const [account, { id, balance }] of expected) {
-          const found = this.#prepare(node, `audit-${id}`, { op: "read", account })?.result?.[0];
+          const found = this.#prepare(node, `audit-${account}`, { op: "read", account })?.result?.[0];
           if (found && found.balance !== balance)
             return (
               `it got the Commit of ${id} again, and a read of ${account} then returned ${found.balance} instead of ${balance}. ` +
@@ -81,17 +82,21 @@ class ParticipantClaims implements ClaimReader<Message> {
     const action = "id" in message ? this.#works.get(message.id)?.at(-1) : undefined;
     if (!action) return undefined;
     if (message.type === "Ack") this.#committing.delete(message.id);
-    const before =
-      message.type === "Vote" &&
-      !this.#ended.has(message.id) &&
-      (message.result as WorkResult | null)?.at?.(-1);
-    if (before && action.op === "add")
-      this.#outcomes.set(action.account, { id: message.id, balance: before.balance + action.amount });
-    if (message.type === "Vote" && message.yes && !this.#ended.has(message.id))
+    if (message.type === "Vote" && message.yes && !this.#ended.has(message.id)) {
+      this.#noteOutcomes(message as Vote<WorkResult>);
       return this.#claimVote(message.id, action);
+    }
     if (message.type === "Ack" || (message.type === "Decided" && message.outcome === "commit"))
       return this.#claimCommit(message.type, message.id, action);
     return undefined;
+  }
+
+  #noteOutcomes({ id, result }: Vote<WorkResult>): void {
+    for (const [i, action] of (this.#works.get(id) ?? []).entries()) {
+      const balance = result?.[i]?.balance;
+      if (action.op === "add" && typeof balance === "number")
+        this.#outcomes.set(action.account, { id, balance: balance + action.amount });
+    }
   }
 
   #claimVote(id: TransactionId, action: Action): DurabilityClaim<Message> {

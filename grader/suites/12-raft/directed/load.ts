@@ -5,7 +5,7 @@ import { createLoadInvariants } from "../scenarios/load-invariants.ts";
 
 const members = numberedIds(3);
 
-export function checkRaftLoad({ Raft }: Exercise): void {
+export function checkRaftLoad({ Raft }: Exercise, { isDurable = true } = {}): void {
   checkUnderLoad<RaftMessage>(() => {
     let leader = { id: "n1", term: 0 };
     return {
@@ -27,7 +27,7 @@ export function checkRaftLoad({ Raft }: Exercise): void {
           return [{ from: [leader.id], request: { type: "Propose", command }, reply, ok: { type: "Apply" } }];
         },
       },
-      invariants: createLoadInvariants(members),
+      invariants: createLoadInvariants(members, { isDurable }),
       timeoutMs: 1500,
     };
   });
