@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
 import { app, type Context, NodeHarness } from "#lib/sim";
 import { defineRules } from "../course/rules.ts";
-import { awaitPace, getGraceMs } from "./deadlines.ts";
+import { getGraceMs } from "./deadlines.ts";
 import { checkSteadyStream } from "./large-runs.ts";
 import { NodeDriver } from "./node-driver.ts";
+import { waitFor } from "./wait-for.ts";
 
 const { anomalies } = defineRules({
   liveness: { class: "progress", statement: "it keeps asking", anomalies: { gaveUp: "Gave up" } },
@@ -110,20 +111,20 @@ test("a steady stream fails a node whose retries it postpones, but not one that 
   expect(run(new Asker(backOff))).not.toThrow();
 });
 
-test("awaitPace stops at the retry, or else at the end of the grace period", () => {
+test("waitFor stops at the retry, or else at the end of the grace period", () => {
   const wait = (delayMs?: number) => {
     const harness = new NodeHarness(new Asker(() => delayMs), { self: "n1", peers: ["n2"] });
-    return [awaitPace(harness, retryMs, () => harness.sent.length > 1), harness.nowMs];
+    return [waitFor(harness, { until: () => harness.sent.length > 1, paceMs: retryMs }), harness.nowMs];
   };
   expect(wait(5000)).toEqual([true, 5000]);
   expect(wait()).toEqual([false, retryMs + getGraceMs(retryMs)]);
 });
 
-test("awaitPace, with other traffic, tells a retry that it postpones from one that is only late", () => {
+test("waitFor, with other traffic, tells a retry that it postpones from one that is only late", () => {
   const wait = (asker: Asker) => {
     const harness = new NodeHarness(asker, { self: "n1", peers: ["n2"] });
     const disturb = () => harness.receive(app, "work");
-    return awaitPace(harness, retryMs, () => harness.sent.length > 1, { disturb });
+    return waitFor(harness, { until: () => harness.sent.length > 1, paceMs: retryMs, disturb });
   };
   expect(wait(new Asker(() => 5000))).toBe(true);
   expect(wait(new Asker(() => retryMs, true))).toBe(false);

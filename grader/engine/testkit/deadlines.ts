@@ -2,7 +2,7 @@
  * A deadline is either a guarantee or a *pace*, which says how often a node retries, inquires or sends a heartbeat. A node
  * that backs off misses its pace and harms no client, so the pace is a convention. It guarantees only to act in the end.
  */
-import type { Anomaly, MessageCitation, NodeHarness } from "#lib/sim";
+import type { Anomaly, MessageCitation } from "#lib/sim";
 import { commonAnomalies } from "../course/rules.ts";
 import { fail } from "./assert.ts";
 
@@ -93,36 +93,4 @@ export function getGraceMs(paceMs: number, elapsedMs = 0): number {
  */
 export function failPace({ subjects, citations = [] }: Anomaly, text: string): never {
   fail(commonAnomalies.slowPace.citing(...citations).of(...subjects), text);
-}
-
-type Timers = Pick<NodeHarness<unknown, unknown>, "nowMs" | "nextTimerMs">;
-
-/** A `NodeHarness`, or something that runs one, as a `NodeDriver` does. */
-type PacedNode = (Timers | { readonly harness: Timers }) & { advance(ms: number): unknown };
-
-/**
- * Fires a node's timers until it has done something that is due within `paceMs`, or until the grace period is over. A model
- * uses `NodeDriver.expectAtPace` instead.
- *
- * @param options.disturb Runs twice per `paceMs`, or less often as the operation ages, and sends traffic that must not postpone it.
- * @returns Whether `isMet` holds.
- * @example
- * assertThat(awaitPace(node, retryMs, () => countCommits() > 1), anomalies.abandonedCommit, "c never resent its Commit");
- */
-export function awaitPace(
-  node: PacedNode,
-  paceMs: number,
-  isMet: () => boolean,
-  { elapsedMs = 0, disturb }: { readonly elapsedMs?: number; readonly disturb?: () => void } = {},
-): boolean {
-  const harness = "harness" in node ? node.harness : node;
-  const untilMs = harness.nowMs + paceMs + getGraceMs(paceMs, elapsedMs);
-  while (!isMet() && harness.nowMs < untilMs) {
-    const nextMs = disturb
-      ? harness.nowMs + Math.ceil(Math.max(paceMs / 2, elapsedMs / 100))
-      : harness.nextTimerMs;
-    disturb?.();
-    node.advance(Math.max(0, Math.min(nextMs, untilMs) - harness.nowMs));
-  }
-  return isMet();
 }

@@ -1,9 +1,17 @@
 import { describe, test } from "vitest";
-import { assertThat, checkProperty, fuzz, maxBatchMs, runScenario, vary } from "#engine/testkit/index.ts";
+import {
+  assertThat,
+  checkProperty,
+  fuzz,
+  maxBatchMs,
+  patientTimeoutMs,
+  runScenario,
+  vary,
+} from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
 import { assertRetried, startNode } from "./directed/coordinator.ts";
-import { operationMs, patientTimeoutMs, ReplicaHarness } from "./directed/replica-harness.ts";
+import { operationMs, ReplicaHarness } from "./directed/replica-harness.ts";
 import { checkLateRepair, checkPurgeCrashes, checkReplicaRun } from "./directed/runs.ts";
 import { drawResponses, findNewest, formatResponses } from "./model/inputs.ts";
 import { checkReplica } from "./model/replica.ts";

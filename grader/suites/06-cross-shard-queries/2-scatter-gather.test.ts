@@ -2,16 +2,17 @@ import { describe, test } from "vitest";
 import {
   assertEqual,
   assertThat,
-  awaitPace,
   checkNode,
   checkProperty,
   createMany,
   fuzz,
-  getGraceMs,
+  hasTimeToRetry,
   LargeRun,
   largeCount,
   maxBatchMs,
+  patientTimeoutMs,
   vary,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import { select } from "#lib/query";
 import { app } from "#lib/sim";
@@ -43,7 +44,7 @@ function checkSilentShard(gradesMinorRules = false): void {
 /** Leaves a Select unanswered for many retries. At first, other queries keep starting and finishing. */
 function checkRetries(): void {
   const retryMs = 50;
-  const deadlineMs = 50 * getGraceMs(retryMs);
+  const deadlineMs = patientTimeoutMs;
   const table = { name: vary("orders"), shardKey: "id" };
   const r1 = new LargeRun<RouterMessage>({
     self: "r1",
@@ -69,11 +70,10 @@ function checkRetries(): void {
   for (let attempt = 1; attempt <= 30; attempt++) {
     const count = countSelects();
     const startMs = r1.nowMs;
-    const graceMs = getGraceMs(retryMs, startMs);
-    if (startMs + graceMs >= deadlineMs) return;
+    if (!hasTimeToRetry(r1, retryMs)) return;
     const isRetried = () => countSelects() > count;
     assertThat(
-      attempt === 1 ? awaitPace(r1, retryMs, isRetried, { disturb }) : r1.runHealthy(graceMs, isRetried),
+      waitFor(r1, { until: isRetried, paceMs: retryMs, isPatient: true, isHealthy: attempt > 1, disturb }),
       anomalies.missingSelect.of(1, "s1"),
       `s1 hasn't replied to attempt ${attempt} at query 1${attempt === 1 ? ", while other queries came and went" : ""}. ` +
         `Expected another Select after retryMs (${retryMs} ms), but r1 sent none in ${r1.nowMs - startMs} ms`,
@@ -156,8 +156,7 @@ describe("Step 3: A router without partial results", () => {
     const r1 = new LargeRun<RouterMessage>({
       self: "r1",
       peers: shards,
-      createNode: () =>
-        new exercise.Router({ table, retryMs, deadlineMs: 2 * largeCount * retryMs + getGraceMs(retryMs) }),
+      createNode: () => new exercise.Router({ table, retryMs, deadlineMs: patientTimeoutMs }),
       respond: (shard, message) => ({
         type: "Rows",
         seq: message.seq,
@@ -170,7 +169,7 @@ describe("Step 3: A router without partial results", () => {
       for (const seq of seqs) r1.deliver(app, { type: "QueryRequest", seq, query, shards: listed });
       r1.runOutage(roundCount * retryMs + 20);
       r1.network.inFlight.length = 0;
-      r1.runHealthy(getGraceMs(retryMs), () => r1.results.length >= seqs.length);
+      waitFor(r1, { until: () => r1.results.length >= seqs.length, paceMs: retryMs, isHealthy: true });
       r1.runHealthy(3 * retryMs);
       const situation =
         `r1 received ${pluralize(seqs.length, "request")} for ${pluralize(shardCount, "shard")}. ` +

@@ -1,16 +1,17 @@
 import { describe, test } from "vitest";
 import {
   assertThat,
-  awaitPace,
   checkIdsAfterEarlyCrash,
   checkNode,
   checkProperty,
   fuzz,
-  getGraceMs,
+  hasTimeToRetry,
   maxBatchMs,
+  patientTimeoutMs,
   RestartableHarness,
   runScenario,
   vary,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
 import type { GatewayMessage } from "#protocol/09-consistency-models";
@@ -42,7 +43,7 @@ describe("Step 1: The other three guarantees", () => {
 
 describe("Step 2: Retries and deadlines", () => {
   test("an unanswered request is retried until its deadline, whatever else happens", () => {
-    const config = { ...createConfig(guarantees), deadlineMs: 20 * getGraceMs(100) };
+    const config = { ...createConfig(guarantees), deadlineMs: patientTimeoutMs };
     for (const type of ["Read", "Write"] as const) {
       const g1 = startGateway(work, config, "g1");
       const request = { id: 1, key: vary("x"), token: null };
@@ -54,13 +55,18 @@ describe("Step 2: Retries and deadlines", () => {
         g1.clearSent();
         g1.clockErrorMs -= count === 6 ? 3_600_000 : 0;
         const startMs = g1.nowMs;
-        if (startMs + config.retryMs + getGraceMs(config.retryMs, startMs) >= config.deadlineMs) break;
+        if (!hasTimeToRetry(g1, config.retryMs)) break;
         const isRetried = () =>
           g1.sent.some(({ message }) => "key" in message && message.key === request.key);
         // Other requests must not postpone the first retry.
         const disturb = () => g1.receive(app, { type: "Read", id: id++, key: vary("y"), token: null });
         assertThat(
-          awaitPace(g1, config.retryMs, isRetried, count === 1 ? { disturb } : { elapsedMs: startMs }),
+          waitFor(g1, {
+            until: isRetried,
+            paceMs: config.retryMs,
+            isPatient: true,
+            disturb: count === 1 ? disturb : undefined,
+          }),
           anomalies.missingRetry.citing({ opId }).of(request.key),
           `no replica answered attempt ${count} at a ${type} of ${request.key}. ` +
             `Expected another after ${config.retryMs} ms, got none in ${g1.nowMs - startMs} ms`,

@@ -2,12 +2,12 @@ import { describe, test } from "vitest";
 import {
   assertEqual,
   assertThat,
-  awaitPace,
   checkDirectedRuns,
   checkProperty,
   fuzz,
   largeCount,
   runScenario,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import { formatValue } from "#lib/trace";
 import type { LastEntry } from "#protocol/12-raft";
@@ -184,7 +184,7 @@ describe("Step 8: Step down", () => {
       node.runOutage(150 * config.heartbeatMs);
       const { lastSendMs } = node;
       assertThat(
-        awaitPace(node, config.heartbeatMs, () => node.lastSendMs > lastSendMs),
+        waitFor(node, { until: () => node.lastSendMs > lastSendMs, paceMs: config.heartbeatMs }),
         anomalies.missedHeartbeat.of(self),
         `${self} won an election, and then nobody answered it. Expected heartbeats, or else a new election, ` +
           `but it has sent nothing since ${lastSendMs} ms`,

@@ -4,10 +4,10 @@ import {
   checkNodeRun,
   createMany,
   fuzz,
-  getGraceMs,
   LargeRun,
   largeCount,
   vary,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import { app } from "#lib/sim";
 import type { Exercise, ReaderMessage } from "#protocol/15-htap";
@@ -67,7 +67,7 @@ describe("Step 2: The read index", () => {
     for (const seq of seqs) r1.deliver(app, { type: "QueryRequest", seq, query, engine: "columns" });
     r1.settle();
     r1.network.inFlight.length = 0;
-    r1.runHealthy(getGraceMs(retryMs), () => r1.results.length >= seqs.length);
+    waitFor(r1, { until: () => r1.results.length >= seqs.length, paceMs: retryMs, isHealthy: true });
     r1.runHealthy(retryMs);
     r1.repeatReplies();
     const situation =

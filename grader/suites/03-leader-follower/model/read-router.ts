@@ -2,12 +2,12 @@ import {
   type Choices,
   drawNodeIds,
   fail,
-  getGraceMs,
   ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
   vary,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import { app, canonical, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
@@ -312,7 +312,12 @@ export class ReadRouterModel
     this.node.runHealthy(3 * this.peers.length * this.timeScaleMs);
     // No deadline follows a Get of a shared key, so nothing has waited for its retries yet.
     if (!this.node.gradesMinorRules)
-      this.node.runHealthy(this.peers.length * getGraceMs(this.timeScaleMs), () => !findPending());
+      waitFor(this.node, {
+        until: () => !findPending(),
+        paceMs: this.timeScaleMs,
+        retryCount: this.peers.length,
+        isHealthy: true,
+      });
     const ms = this.node.nowMs - startMs;
     const pending = findPending();
     if (pending)

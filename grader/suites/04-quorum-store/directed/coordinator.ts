@@ -2,7 +2,13 @@
  * Directed runs for the steps of 04.2 and 04.3. Each checks the rules of one step, and passes on a coordinator that
  * lacks the later ones, which the model would reject.
  */
-import { assertThat, checkCrashSweep, getGraceMs, vary } from "#engine/testkit/index.ts";
+import {
+  assertThat,
+  checkCrashSweep,
+  hasTimeToRetry,
+  patientTimeoutMs,
+  vary,
+} from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { joinWords } from "#lib/text";
 import type { Exercise, ReplicaConfig, Reply } from "#protocol/04-quorum-store";
@@ -19,7 +25,7 @@ import {
   rowsEqual,
   versionsEqual,
 } from "../scenarios/rows.ts";
-import { assertNoSecondReply, patientTimeoutMs, ReplicaHarness } from "./replica-harness.ts";
+import { assertNoSecondReply, ReplicaHarness } from "./replica-harness.ts";
 
 const { replicas, retryMs } = baseConfig;
 
@@ -219,7 +225,7 @@ function checkRetriesOf(work: Exercise, type: "Get" | "Put"): void {
     const situation = `only n2 has answered the ${phase} of n6's ${type} of ${x}`;
     for (let i = 0; i < 8; i++) assertRetried(n6, ["n1", "n3"], phase, x, situation);
     assertOneVersion(n6, situation);
-    if (mayTimeOutBeforeRetry(n6)) return;
+    if (!hasTimeToRetry(n6.node, retryMs)) return;
     n6.answer(["n3"], phase, x);
   }
   assertOneReply(
@@ -228,11 +234,6 @@ function checkRetriesOf(work: Exercise, type: "Get" | "Put"): void {
     `W = R = 2. n2 answered n6's ${type} of ${x} promptly, and n3 many retries later`,
     id,
   );
-}
-
-/** Returns whether an operation that began with the run may have backed off so far that its timeout comes first. */
-function mayTimeOutBeforeRetry({ node: { nowMs } }: ReplicaHarness): boolean {
-  return nowMs + getGraceMs(retryMs, nowMs) >= patientTimeoutMs;
 }
 
 /**
@@ -246,7 +247,7 @@ export function assertRetried(
   key: string,
   situation: string,
 ): void {
-  if (mayTimeOutBeforeRetry(node)) return;
+  if (!hasTimeToRetry(node.node, retryMs)) return;
   const startMs = node.node.nowMs;
   const silent = new Set(peers);
   const other = vary("y");
@@ -263,7 +264,7 @@ export function assertRetried(
     );
     return silent.size === 0;
   };
-  node.awaitRetry(answerGets, { elapsedMs: startMs, disturb: () => node.submit("Get", other) });
+  node.awaitRetry(answerGets, { isPatient: true, disturb: () => node.submit("Get", other) });
   const [peer] = silent;
   assertThat(
     peer === undefined,

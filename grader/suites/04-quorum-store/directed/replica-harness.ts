@@ -1,10 +1,10 @@
 import {
   assertThat,
-  awaitPace,
   fail,
-  getGraceMs,
   maxBatchMs,
+  type NodeWait,
   RestartableHarness,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import { app, type NodeId, type SentMessage } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
@@ -15,9 +15,6 @@ import { baseConfig, isOlder, toRow } from "../scenarios/rows.ts";
 
 /** The time that both phases of an operation may take, if each reaches some replicas only with its first retry. */
 export const operationMs = 2 * baseConfig.retryMs + 3 * slackMs;
-
-/** A timeout that leaves a node time for many retries, however far it backs off. */
-export const patientTimeoutMs = 20 * getGraceMs(baseConfig.retryMs);
 
 type Sent = SentMessage<Message>;
 
@@ -76,9 +73,9 @@ export class ReplicaHarness extends RestartableHarness<Message> {
   }
 
   /** Lets time pass until a retry makes `isMet` true, and returns false if the node seems to have given up. */
-  awaitRetry(isMet: () => boolean, options?: Parameters<typeof awaitPace>[3]): boolean {
+  awaitRetry(isMet: () => boolean, options?: Pick<NodeWait, "isPatient" | "disturb">): boolean {
     const node = { harness: this.node, advance: (ms: number) => this.advance(ms) };
-    return awaitPace(node, baseConfig.retryMs, isMet, options);
+    return waitFor(node, { ...options, until: isMet, paceMs: baseConfig.retryMs });
   }
 
   /** Waits for the node to finish whatever it is batching. */

@@ -1,5 +1,5 @@
 /* Directed runs for the router's steps. Each passes on a router that lacks the later steps. */
-import { assertThat, awaitPace, checkNodeRun, receiveAndSettle, vary } from "#engine/testkit/index.ts";
+import { assertThat, checkNodeRun, receiveAndSettle, vary, waitFor } from "#engine/testkit/index.ts";
 import { app, NodeHarness, type NodeId } from "#lib/sim";
 import { type Exercise, type RouterMessage, type ShardMap, shardOf } from "#protocol/05-partitioning";
 import { RouterModel } from "../model/router.ts";
@@ -115,7 +115,7 @@ export function checkBusyRouter(work: Exercise): void {
       );
     let seq = 1;
     assertThat(
-      awaitPace(run.node, retryMs, isResent, { disturb: () => run.execute(++seq) }),
+      waitFor(run.node, { until: isResent, paceMs: retryMs, disturb: () => run.execute(++seq) }),
       anomalies.missingRetransmission,
       `the router's ${type} for its first command was lost, and a new command then arrived every ${retryMs / 2} ms. ` +
         `Expected a retransmission after retryMs, ${retryMs} ms, got none`,
@@ -135,7 +135,7 @@ export function checkLostRefresh(work: Exercise): void {
   );
   run.node.clearSent();
   assertThat(
-    awaitPace(run.node, retryMs, () => run.countSent("GetMap") > 0),
+    waitFor(run.node, { until: () => run.countSent("GetMap") > 0, paceMs: retryMs }),
     anomalies.missingRetransmission,
     `${situation}, and sent a GetMap, which was lost. Expected another after retryMs, ${retryMs} ms, got none`,
   );

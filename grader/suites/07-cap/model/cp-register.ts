@@ -3,12 +3,13 @@ import {
   drawJson,
   fail,
   failPace,
-  getGraceMs,
   ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
+  patientTimeoutMs,
   vary,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import { app, canonical, type Json, type NodeId } from "#lib/sim";
 import { type CpMessage, type Exercise, isNewer, type RegisterConfig, type Version } from "#protocol/07-cap";
@@ -55,9 +56,7 @@ export class CpRegisterModel
     this.#config = {
       nodes: random.shuffle(["n1", ...this.peers]),
       retryMs: this.timeScaleMs,
-      deadlineMs: features.isPatient
-        ? 20 * getGraceMs(this.timeScaleMs)
-        : random.pick([10, 14]) * this.timeScaleMs,
+      deadlineMs: features.isPatient ? patientTimeoutMs : random.pick([10, 14]) * this.timeScaleMs,
     };
     this.#rules = new AbdRules(this.#config.nodes.length);
     this.#peers = new AbdPeers(this.peers, random, node, this.#rules);
@@ -367,7 +366,12 @@ export class CpRegisterModel
       for (const peer of [...quorum, ...quorum]) {
         this.#peers.reachable = [peer];
         const isAsked = () => node.network.inFlight.some(({ to }) => to === peer);
-        if (isPatient) node.runHealthy(getGraceMs(retryMs), () => isAsked() || operation.state !== "pending");
+        if (isPatient)
+          waitFor(node, {
+            until: () => isAsked() || operation.state !== "pending",
+            paceMs: retryMs,
+            isHealthy: true,
+          });
         node.runHealthy(1.75 * retryMs);
       }
       this.#expectSuccess(

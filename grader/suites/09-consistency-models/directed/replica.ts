@@ -1,4 +1,4 @@
-import { assertThat, awaitPace, Choices, checkCrashSweep, checkNodeRun } from "#engine/testkit/index.ts";
+import { assertThat, Choices, checkCrashSweep, checkNodeRun, waitFor } from "#engine/testkit/index.ts";
 import { NodeHarness } from "#lib/sim";
 import type { Exercise, ReplicaMessage } from "#protocol/09-consistency-models";
 import { permutations } from "#quiz/choices.ts";
@@ -16,11 +16,14 @@ export function deliverConcurrentPosts(work: Exercise, key: string, order: strin
   });
   for (const post of posts)
     n4.receive(post.id.node, { type: "Gossip", delivered: { [post.id.node]: 1 }, posts: [post] });
-  const hasDelivered = awaitPace(n4, gossipMs, () =>
-    n4.sent.some(
-      ({ message }) => message.type === "Gossip" && posts.every(({ id }) => includes(message.delivered, id)),
-    ),
-  );
+  const hasDelivered = waitFor(n4, {
+    until: () =>
+      n4.sent.some(
+        ({ message }) =>
+          message.type === "Gossip" && posts.every(({ id }) => includes(message.delivered, id)),
+      ),
+    paceMs: gossipMs,
+  });
   assertThat(
     hasDelivered,
     anomalies.delayedDelivery.of("n4"),

@@ -3,10 +3,10 @@
 import {
   assertEqual,
   assertThat,
-  awaitPace,
   LargeRun,
   maxBatchMs,
   vary,
+  waitFor,
   waitLong,
 } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
@@ -31,9 +31,10 @@ function isStillRetrying<Message extends { type: string }>(
   waitLong(node);
   const { inFlight } = node.network;
   inFlight.length = 0;
-  return awaitPace(node, retryMs, () =>
-    inFlight.some((sent) => sent.to === to && sent.message.type === type),
-  );
+  return waitFor(node, {
+    until: () => inFlight.some((sent) => sent.to === to && sent.message.type === type),
+    paceMs: retryMs,
+  });
 }
 
 /** Leaves a commit unacknowledged for a week. */

@@ -1,6 +1,6 @@
 /* Short runs for single steps of 12.2 to 12.7. None needs the code of a later step, such as that which commits entries. */
 
-import { assertThat, awaitPace } from "#engine/testkit/index.ts";
+import { assertThat, waitFor } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
 import { getEndIndex, getLastEntry } from "../model/logs.ts";
@@ -209,7 +209,7 @@ export function proposeFirstEntry(scene: RaftScene): void {
       ({ to, message }) => to === "n2" && message.type === "AppendEntries" && message.entries.length > 0,
     );
   assertThat(
-    awaitPace(scene.node, scene.state.config.heartbeatMs, isSent),
+    waitFor(scene.node, { until: isSent, paceMs: scene.state.config.heartbeatMs }),
     anomalies.stalledReplication.of(self, "n2"),
     `${self} appended entry 1. Expected it to send n2 that entry, but its requests to n2 had no entries`,
   );

@@ -2,9 +2,9 @@ import {
   type Choices,
   checkNode,
   fail,
-  getGraceMs,
   type NodeDriver,
   type NodeModel,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import { parse } from "#lib/sql";
@@ -341,14 +341,18 @@ export class GatewayModel implements NodeModel<GatewayMessage> {
 
   protected runToCompletion(): void {
     const { config, conflictsLeft } = this.world;
-    const limitMs =
-      (40 + conflictsLeft) * (config.lockTtlMs + 2 * config.retryMs) + getGraceMs(config.retryMs);
-    this.node.runHealthy(limitMs, () => this.contract.findUnfinishedWork() === undefined);
+    const startMs = this.node.nowMs;
+    waitFor(this.node, {
+      until: () => this.contract.findUnfinishedWork() === undefined,
+      withinMs: (40 + conflictsLeft) * (config.lockTtlMs + 2 * config.retryMs),
+      paceMs: config.retryMs,
+      isHealthy: true,
+    });
     const work = this.contract.findUnfinishedWork();
     if (work)
       fail(
         anomalies.unfinishedTransaction.citing(...(work.lock ? [{ type: "Prewritten", ...work.lock }] : [])),
-        `the network has been reliable for ${limitMs} ms, and ${work.text}`,
+        `the network has been reliable for ${this.node.nowMs - startMs} ms, and ${work.text}`,
       );
   }
 }

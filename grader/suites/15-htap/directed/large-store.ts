@@ -1,4 +1,4 @@
-import { assertEqual, awaitPace, createMany, largeCount, vary } from "#engine/testkit/index.ts";
+import { assertEqual, createMany, largeCount, vary, waitFor } from "#engine/testkit/index.ts";
 import type { Exercise } from "#protocol/15-htap";
 import { anomalies } from "../rules.ts";
 import { account, allAccounts, StoreHarness } from "./store-harness.ts";
@@ -53,7 +53,7 @@ export function checkLongWait(work: Exercise): void {
   for (let round = 0; round < largeCount; round++) node.advance(fetchMs);
   node.clearSent();
   assertEqual(
-    awaitPace(node, fetchMs, () => count("Fetch") > 0),
+    waitFor(node, { until: () => count("Fetch") > 0, paceMs: fetchMs }),
     true,
     anomalies.missingFetch.of("col"),
     `whether col still sends Fetches after ${largeCount} got no reply`,

@@ -5,11 +5,11 @@ import {
   drawKeys,
   fail,
   failPace,
-  getGraceMs,
   largeCount,
   type NodeDriver,
   type NodeModel,
   vary,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import {
@@ -242,8 +242,8 @@ export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMe
     const readMs = node.nowMs + 1;
     node.runHealthy(2 * syncMs + 60);
     const isStranded = () => this.replicas.values().some((replica) => this.findUnreplicated(replica, readMs));
-    const endMs = node.gradesMinorRules ? 0 : readMs + getGraceMs(syncMs);
-    while (node.nowMs < endMs && isStranded()) node.runHealthy(2 * syncMs);
+    if (!node.gradesMinorRules)
+      waitFor(node, { until: () => !isStranded(), paceMs: syncMs, isHealthy: true });
     for (const [peer, replica] of this.replicas) {
       const missing = this.findUnreplicated(replica, readMs);
       if (missing)

@@ -1,7 +1,6 @@
 import {
   assertEqual,
   assertThat,
-  awaitPace,
   type CrashWorkload,
   checkCrashSweep,
   fail,
@@ -10,6 +9,7 @@ import {
   RestartableHarness,
   skipAhead,
   vary,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import type { Exercise, GatewayMessage, Read, Row, RpcRequest } from "#protocol/18-from-one-node-to-many";
@@ -174,11 +174,14 @@ export function checkSlowDrain(work: Exercise, type: "Get" | "Put", modes: reado
   harness.get(vary("y"));
   harness.put(vary("y"), vary("v2"));
   harness.node.advance(2 * config.retryMs);
-  awaitPace(harness.node, config.retryMs, () => {
-    harness.settle(
-      (request) => (request.type === "PutIfNewer" ? request.row : (request as Read)).key === vary("x"),
-    );
-    return harness.node.sent.some(({ message }) => message.type === "Done" && message.seq === 0);
+  waitFor(harness.node, {
+    until: () => {
+      harness.settle(
+        (request) => (request.type === "PutIfNewer" ? request.row : (request as Read)).key === vary("x"),
+      );
+      return harness.node.sent.some(({ message }) => message.type === "Done" && message.seq === 0);
+    },
+    paceMs: config.retryMs,
   });
   harness.receiveAndSettle(config.operator, toMessage(mode, step));
   assertThat(
@@ -253,7 +256,10 @@ export function checkLongOutage(work: Exercise): void {
   for (let round = 1; round <= largeCount; round++) {
     if (round === largeCount - 5) harness.node.clockErrorMs = 0;
     const startMs = harness.node.nowMs;
-    awaitPace(harness.node, config.retryMs, () => harness.node.sent.some(({ to }) => to === config.old));
+    waitFor(harness.node, {
+      until: () => harness.node.sent.some(({ to }) => to === config.old),
+      paceMs: config.retryMs,
+    });
     if (harness.takeRequests().length === 0)
       fail(
         anomalies.noRetransmission.of("g1"),

@@ -3,12 +3,13 @@ import {
   drawKeys,
   drawNodeIds,
   fail,
-  getGraceMs,
   ModelBase,
   maxBatchMs,
   type NodeDriver,
   type NodeModel,
+  type NodeWait,
   vary,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import { app, type NodeId } from "#lib/sim";
 import type { Exercise, GatewayConfig, GatewayMessage, RpcRequest } from "#protocol/18-from-one-node-to-many";
@@ -234,24 +235,34 @@ export class GatewayModel
     if (!current) return;
     this.#blocked.clear();
     this.node.plannedCrash = undefined;
-    const patienceMs = this.#getPatienceMs();
-    // This doesn't go by the clock, because the waits for a gateway that has backed off don't count.
-    for (let elapsedMs = 0; current.ackCount === 0; elapsedMs += this.timeScaleMs) {
-      if (elapsedMs > patienceMs)
-        fail(
-          (current.action === "backfill" ? anomalies.stalledBackfill : anomalies.stalledMigration).of("g1"),
-          `the network was healthy for ${patienceMs} ms, and the operator kept ` +
-            `retransmitting step ${current.step} (${current.action}). Expected an acknowledgment, got none`,
-        );
-      this.#sendStep(current);
-      this.node.runHealthy(this.timeScaleMs, () => current.ackCount > 0);
-    }
+    // This has a clock of its own, because the waits for a gateway that has backed off don't count.
+    const operator = {
+      nowMs: 0,
+      nextTimerMs: 0,
+      advance: () => {
+        this.#sendStep(current);
+        this.node.runHealthy(this.timeScaleMs, () => current.ackCount > 0);
+        operator.nowMs += this.timeScaleMs;
+      },
+    };
+    if (
+      !waitFor(
+        operator,
+        this.#planWait(() => current.ackCount > 0),
+      )
+    )
+      fail(
+        (current.action === "backfill" ? anomalies.stalledBackfill : anomalies.stalledMigration).of("g1"),
+        `the network was healthy for ${operator.nowMs} ms, and the operator kept ` +
+          `retransmitting step ${current.step} (${current.action}). Expected an acknowledgment, got none`,
+      );
   }
 
   /** Leaves time to retransmit after any backoff, to serve the requests one batch at a time, and to throttle a backfill. */
-  #getPatienceMs(): number {
+  #planWait(until: () => boolean): NodeWait {
     const rowCount = this.#stores.old.rows.length * (1 + this.#rules.steps.backfillCount);
-    return (8 + 2 * rowCount) * this.timeScaleMs + 6 * maxBatchMs * this.#seq + getGraceMs(this.timeScaleMs);
+    const withinMs = (8 + 2 * rowCount) * this.timeScaleMs + 6 * maxBatchMs * this.#seq;
+    return { until, withinMs, paceMs: this.timeScaleMs };
   }
 
   onDeliver(_from: NodeId, message: GatewayMessage): void {
@@ -309,13 +320,13 @@ export class GatewayModel
   finishRequests(): void {
     this.#blocked.clear();
     const findOpen = () => this.#rules.requests.open.find(({ isLost }) => !isLost);
-    const patienceMs = this.#getPatienceMs();
-    this.node.runHealthy(patienceMs, () => !findOpen());
+    const startMs = this.node.nowMs;
+    waitFor(this.node, { ...this.#planWait(() => !findOpen()), isHealthy: true });
     const request = findOpen();
     if (request)
       fail(
         anomalies.stalledRequest.of(request.message.key),
-        `g1 received ${describeRequest(request)}, and the network was healthy for ${patienceMs} ms. Expected Done, got none`,
+        `g1 received ${describeRequest(request)}, and the network was healthy for ${this.node.nowMs - startMs} ms. Expected Done, got none`,
       );
   }
 }
