@@ -170,7 +170,7 @@ function describeWork(verdict: ChapterVerdict, part: PartVerdict, context: Termi
   }
   if (hasLoadError(part)) return "fix the error above. The tests that need this code can't run until then.";
   if (missesOnlyConventions(part))
-    return `go on to the next part, or keep to the rule above for the last points of ${rubric.part}.`;
+    return `go on to the next part, or fix this for the last points of ${rubric.part}.`;
   const hasHint = context.isOwnSubmission && context.hintsLeft(part) > 0;
   const warning = verdict.warnings?.find((found) => listPartFiles(rubric).includes(basename(found.file)));
   const step = warning

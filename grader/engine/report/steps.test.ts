@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { minorTestsHeading, type PartRubric, wholePartHeading } from "../course/rubric.ts";
-import { defineRules } from "../course/rules.ts";
+import { commonAnomalies, defineRules } from "../course/rules.ts";
 import { findPrimaryFailure, scoreChapter, scoreCurrentStep, scorePart } from "../runner/score.ts";
 import { explainError } from "../runner/worker/explain-error.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
@@ -146,6 +146,16 @@ test("a syntax error leaves the count of passed steps alone", () => {
   });
   expect(summarizePart(grade({ signs: violated }).part).passedSteps).toBe(2);
   expect(summarizePart(grade({ digits }).part)).not.toHaveProperty("passedSteps");
+});
+
+test("code that misses only a convention isn't told that it has a bug, and one that breaks a guarantee there is", () => {
+  const rubric = { ...withoutSteps, headings: headings.with(3, minorTestsHeading) };
+  const slow = grade({ signs: { ...wrongDigit, anomaly: commonAnomalies.slowPace } }, rubric);
+  expect(slow.text).toContain("keeps every guarantee that we test");
+  expect(slow.text).not.toMatch(/bug|✗ 90\.1|Next: fix/);
+  const unsafe = grade({ signs: violated }, rubric);
+  expect(unsafe.text).toMatch(/broken\s+guarantee/);
+  expect(slow.part.points - unsafe.part.points).toBe(slow.part.maxPoints / 4);
 });
 
 test.each([wholePartHeading, minorTestsHeading])(

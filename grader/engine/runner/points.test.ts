@@ -35,7 +35,7 @@ test("rounding never costs a part its full marks", () => {
   }
 });
 
-test("passing another test always gains points, and the class of a failure changes nothing", () => {
+test("passing another test always gains points, and only a challenge is halved for being unsafe", () => {
   for (let bits = 0; bits < 2 ** headings.length; bits++) {
     const passed = headings.map((_, i) => (bits >> i) % 2 === 1);
     const points = computePoints(lesson, { passed });

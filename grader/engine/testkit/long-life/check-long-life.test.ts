@@ -106,3 +106,79 @@ test("a breaker that stays half open fails, although it lets some requests throu
   };
   expect(() => check(stayHalfOpen)).toThrow("expected 20 operations in a row to succeed");
 });
+
+/** Checks a proxy that asks db1 first, and both stores after a delay, which `adapt` changes as each request ends. */
+function checkHedging(
+  firstDelayMs: number,
+  adapt: (delayMs: number, latencyMs: number | undefined) => number,
+): void {
+  const createNode = (): Node<Message, [string, number]> => {
+    const startTimes = new Map<number, number>();
+    let delayMs = firstDelayMs;
+    const end = (ctx: Context<Message, [string, number]>, id: number, isOk: boolean) => {
+      const startMs = startTimes.get(id);
+      if (startMs === undefined) return;
+      startTimes.delete(id);
+      delayMs = Math.min(100_000, adapt(delayMs, isOk ? ctx.now - startMs : undefined));
+      ctx.send(app, { type: "Got", id, isOk });
+    };
+    return {
+      onMessage(ctx, _from, { type, id }) {
+        if (type === "Row") return end(ctx, id, true);
+        startTimes.set(id, ctx.now);
+        ctx.send("db1", { type: "Fetch", id });
+        ctx.setTimer(["retry", id], delayMs);
+        ctx.setTimer(["timeout", id], 500);
+      },
+      onTimer(ctx, [kind, id]) {
+        if (kind === "timeout") return end(ctx, id, false);
+        if (!startTimes.has(id)) return;
+        for (const to of ["db1", "db2"]) ctx.send(to, { type: "Fetch", id });
+        ctx.setTimer(["retry", id], delayMs);
+      },
+    };
+  };
+  checkLongLife<Message>(() => ({
+    server: "n1",
+    nodes: { n1: createNode },
+    peers: ["db1", "db2"],
+    respond: ({ type, id }) => (type === "Fetch" ? { type: "Row", id } : undefined),
+    operations: {
+      read: (id) => [{ request: { type: "Get", id }, reply: { type: "Got", id }, ok: { isOk: true } }],
+    },
+    outages: [
+      { description: "both stores were unreachable", drops: () => true },
+      {
+        description: "db1 was unreachable",
+        drops: (_message, _from, to) => to === "db1",
+        isSurvivable: true,
+      },
+    ],
+    losses: [{ operation: "read", message: { type: "Fetch" } }],
+    timeoutMs: 600,
+  }));
+}
+
+test.each([
+  [
+    "doubles at a timeout, and is reset by a success",
+    50,
+    (ms: number, latency?: number) => (latency ? 50 : 2 * ms),
+  ],
+  ["shrinks only slowly", 50, (ms: number, latency?: number) => (latency ? Math.max(50, 0.95 * ms) : 2 * ms)],
+  ["is too long from the start", 1000, (ms: number) => ms],
+])("a delay that %s passes", (_, firstDelayMs, adapt) => {
+  expect(() => checkHedging(firstDelayMs, adapt)).not.toThrow();
+});
+
+test("a delay that timeouts lengthen for good fails, although ordinary operations succeed", () => {
+  expect(() => checkHedging(50, (ms, latency) => (latency ? ms : ms + 10))).toThrow(
+    /^Stopped retrying: a read fails if its first Fetch is lost/,
+  );
+});
+
+test("a delay that follows a latency that includes it fails while one store stays down", () => {
+  expect(() => checkHedging(50, (ms, latency) => (latency ? 2 * latency : ms))).toThrow(
+    /^Stopped serving: .* db1 was unreachable, which leaves a quorum/,
+  );
+});
