@@ -166,6 +166,11 @@ test.each([
     (ms: number, latency?: number) => (latency ? 50 : 2 * ms),
   ],
   ["shrinks only slowly", 50, (ms: number, latency?: number) => (latency ? Math.max(50, 0.95 * ms) : 2 * ms)],
+  [
+    "shrinks by only 2 ms at a time",
+    50,
+    (ms: number, latency?: number) => (latency ? Math.max(50, ms - 2) : Math.min(800, 2 * ms)),
+  ],
   ["is too long from the start", 1000, (ms: number) => ms],
 ])("a delay that %s passes", (_, firstDelayMs, adapt) => {
   expect(() => checkHedging(firstDelayMs, adapt)).not.toThrow();

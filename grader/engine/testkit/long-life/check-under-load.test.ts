@@ -15,6 +15,7 @@ interface Design {
   /** Returns whether the flush with this number discards the earlier ones. */
   isLossyCheckpoint?(count: number): boolean;
   stallsAfter?: number;
+  spinsAfter?: number;
 }
 
 function createStore(design: Design): Node<Message, "flush"> {
@@ -38,6 +39,7 @@ function createStore(design: Design): Node<Message, "flush"> {
       if (design.isReleasedEarly?.(held.length)) release(ctx);
     },
     onTimer(ctx) {
+      if (batch.length > (design.spinsAfter ?? Infinity)) return ctx.setTimer("flush", 0);
       isStalled = batch.length > (design.stallsAfter ?? Infinity);
       if (design.isLossyCheckpoint?.(++flushCount)) ctx.disk.log.dropHead(ctx.disk.log.end);
       ctx.disk.log.append(batch.splice(0).slice(0, design.maxWrites));
@@ -101,5 +103,9 @@ test("a checkpoint that loses what was durable fails, although each claim was tr
 });
 
 test("a store that a large batch stops for good fails", () => {
-  expect(() => check({ stallsAfter: 200 })).toThrow(/^Stopped serving/);
+  expect(() => check({ stallsAfter: 200 })).toThrow(/^Stopped serving: .* followed a load of \d+ requests\./);
+});
+
+test("a store that a large batch keeps busy forever fails", () => {
+  expect(() => check({ spinsAfter: 64 })).toThrow(/without time advancing/);
 });

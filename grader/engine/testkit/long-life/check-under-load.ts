@@ -1,5 +1,6 @@
 import { Stream } from "#lib/random";
 import type { Adversary, NodeId } from "#lib/sim";
+import { pluralize } from "#lib/text";
 import type { Trace } from "#lib/trace";
 import { fail } from "../assert.ts";
 import type { Choices } from "../choices.ts";
@@ -51,6 +52,8 @@ const plans: readonly LoadPlan[] = [
 
 /** The pause after each phase, in ms. */
 const restMs = 30;
+/** The number of messages in a second at which the simulator reports a flood. */
+const floodSize = 10_000;
 
 /**
  * Checks a system's invariants under bursts and sustained loads. Give it `checkClaims` as one of them, and list first the
@@ -101,20 +104,25 @@ function checkPlan<Message>(
       clients.wait(clients.isIdle ? 0 : clients.life.timeoutMs, () => clients.isIdle);
       return awaitService(clients);
     };
-    return { clients, run };
+    return { clients, network, run };
   };
-  const { clients, run } = start();
+  const { clients, network, run } = start();
+  // Eager retries can flood an overloaded network, which breaks no guarantee. A livelock sends too little for that.
+  const isFlooded = () => clients.sim.failure?.kind === "flood" && network.messageCount >= floodSize;
   let stop: ReturnType<typeof explainStop> | undefined;
   try {
     const wait = run();
-    stop = wait && explainStop(clients, wait);
+    const requests = pluralize(
+      phases.reduce((sum, { size }) => sum + size, 0),
+      "request",
+    );
+    const faults = hasFaults ? ", while the network delayed, repeated and lost a few messages" : "";
+    stop = wait && explainStop(clients, wait, `That followed a load of ${requests}${faults}.`);
   } catch (error) {
-    // Eager retries can flood an overloaded network, which breaks no guarantee.
-    if (clients.sim.failure?.kind !== "flood") throw error;
+    if (!isFlooded()) throw error;
   } finally {
     const shown = trace && start(trace);
-    if (shown && clients.sim.failure?.kind !== "flood")
-      record(shown.clients.sim, shown.run, stop?.shownUntilMs);
+    if (shown && !isFlooded()) record(shown.clients.sim, shown.run, stop?.shownUntilMs);
   }
   if (stop) fail(stop.anomaly, stop.text);
 }
@@ -149,6 +157,7 @@ function runPhase<Message>(
 /** Delays, repeats and loses a few messages, while it is flaky. */
 class FlakyNetwork implements Adversary {
   isFlaky = false;
+  messageCount = 0;
   readonly #random: Stream;
 
   constructor(random: Stream) {
@@ -157,6 +166,7 @@ class FlakyNetwork implements Adversary {
 
   decideFate(): ReturnType<Adversary["decideFate"]> {
     const random = this.#random;
+    this.messageCount++;
     if (!this.isFlaky || !random.chance(0.2)) return undefined;
     return { lost: random.chance(0.1), extraMs: random.int(4), duplicateMs: random.between(-1, 2) };
   }

@@ -17,8 +17,9 @@ interface StopExplanation {
 export function explainStop<Message>(
   { life, sim, attempts }: LifeClients<Message>,
   wait: VainWait<Message>,
+  history = describeWait(wait, sim.now),
 ): StopExplanation {
-  if (wait.loss) return explainLoss(wait.loss, describeWait(wait, sim.now), life.timeoutMs);
+  if (wait.loss) return explainLoss(wait.loss, history, life.timeoutMs);
   const isServed = ({ outcome }: AttemptedOperation<Message>) => outcome === "served";
   const { noun, success, failures } = Object.keys(life.operations)
     .map((noun) => {
@@ -42,7 +43,7 @@ export function explainStop<Message>(
     isForGood
       ? stop
       : `expected ${streakLength} operations in a row to succeed, but some kept failing or took too long.`,
-    describeWait(wait, sim.now),
+    history,
     ...(example ? [describeEnding(example)] : []),
   ];
   const citations = [

@@ -63,7 +63,7 @@ export function runPhases<Message>(
     if (outage.isSurvivable) {
       const startInOutage = () => enterOutage(startOver(), index);
       wait = awaitService(clients) ?? awaitRetries(clients, startInOutage);
-      if (wait && servesEachKind(startInOutage())) return { ...wait, outage: period };
+      if (wait && (wait.loss || !awaitService(startInOutage()))) return { ...wait, outage: period };
     }
     clients.endOutage(outage);
     const endMs = sim.now;
@@ -76,10 +76,6 @@ export function runPhases<Message>(
 function enterOutage<Message>(clients: LongLifeClients<Message>, index: number): LongLifeClients<Message> {
   clients.beginOutage(clients.life.outages[index] as LongOutage<Message>);
   return clients;
-}
-
-function servesEachKind<Message>(clients: LifeClients<Message>): boolean {
-  return Object.keys(clients.life.operations).every((noun) => isServed(clients, noun));
 }
 
 function isServed<Message>(clients: LifeClients<Message>, noun: string): boolean {
@@ -106,7 +102,11 @@ function awaitRetries<Message>(
     while (attempts.at(-1)?.outcome !== "served") {
       if (sim.now - startMs >= maxRecoveryMs) return { startMs, loss: { type: loss.message.type, attempts } };
       clients.wait(patienceMs);
-      const wait = awaitService(clients);
+      // A delay that shrinks only a little with each success needs many in a row.
+      const wait = awaitService(
+        clients,
+        streakLength * (attempts.length <= 6 ? 2 ** (attempts.length - 1) : 1),
+      );
       if (wait) return wait;
       attempts.push(attemptWithLoss(clients, loss));
     }
@@ -125,11 +125,14 @@ function attemptWithLoss<Message>(
 }
 
 /** Tries one operation at a time, of each kind in turn, until enough in a row have succeeded or the time is up. */
-export function awaitService<Message>(clients: LifeClients<Message>): VainWait<Message> | undefined {
+export function awaitService<Message>(
+  clients: LifeClients<Message>,
+  length = streakLength,
+): VainWait<Message> | undefined {
   const { life, sim } = clients;
   const nouns = Object.keys(life.operations);
   const { now: startMs, eventCount } = sim;
-  for (let i = 0, streak = 0; streak < streakLength; i++) {
+  for (let i = 0, streak = 0; streak < length; i++) {
     streak = isServed(clients, nouns[i % nouns.length] as string) ? streak + 1 : 0;
     if (streak > 0) continue;
     const isBusy = sim.eventCount - eventCount > busyEventCount;

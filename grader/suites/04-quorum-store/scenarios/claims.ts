@@ -24,6 +24,7 @@ export function checkQuorumClaims(
 
 class ReplicaClaims implements ClaimReader<Message> {
   readonly #self: NodeId;
+  readonly #isReplica: boolean;
   readonly #w: number;
   readonly #peers: readonly NodeId[];
   /** The rows that the node has been sent or has created, by key and version. */
@@ -35,6 +36,7 @@ class ReplicaClaims implements ClaimReader<Message> {
 
   constructor(self: NodeId, { replicas, w }: ReplicaConfig) {
     this.#self = self;
+    this.#isReplica = replicas.includes(self);
     this.#w = w;
     this.#peers = replicas.filter((id) => id !== self);
   }
@@ -72,12 +74,13 @@ class ReplicaClaims implements ClaimReader<Message> {
     }
   }
 
-  /** With too few acks from its peers, the coordinator must be counting its own disk. */
+  /** With one ack too few from its peers, a replica must be counting its own disk. `ReplyMonitor` reports any fewer. */
   #onWriteReply(reply: WriteReply): DurabilityClaim<Message> | undefined {
     const put = this.#puts.get(reply.id);
     if (!put || reply.outcome !== "ok" || !reply.version) return undefined;
     const row = { key: put.key, value: put.value, version: reply.version };
-    if (this.#peers.filter((peer) => this.#isOnPeer(peer, row)).length >= this.#w) return undefined;
+    const ackCount = this.#peers.filter((peer) => this.#isOnPeer(peer, row)).length;
+    if (!this.#isReplica || ackCount !== this.#w - 1) return undefined;
     return this.#claimRow(row, "counted itself toward W, and acknowledged", "its application", reply);
   }
 

@@ -1,5 +1,5 @@
 import { type ClientOperation, checkUnderLoad } from "#engine/testkit/index.ts";
-import type { Action, Exercise, Outcome, Vote, Work } from "#protocol/10-two-phase-commit";
+import type { Action, Exercise, Vote, Work } from "#protocol/10-two-phase-commit";
 import { checkCommitClaims } from "../scenarios/claims.ts";
 import { DecisionMonitor } from "../scenarios/decision-monitor.ts";
 import type { Message } from "../scenarios/invariants.ts";
@@ -54,10 +54,8 @@ export function checkParticipantLoad({ Participant }: Exercise): void {
   }));
 }
 
-function submit(
-  amounts: { readonly [participant: string]: number },
-  outcome: Outcome,
-): ClientOperation<Message> {
+/** Any outcome counts as service, since an early inquiry may abort a transaction. */
+function submit(amounts: { readonly [participant: string]: number }): ClientOperation<Message> {
   return (serial) => {
     const requestId = `r${serial}`;
     const shares = Object.entries(amounts).map(([participant, amount]) => [
@@ -65,15 +63,15 @@ function submit(
       createWork(serial, amount),
     ]);
     const request: Message = { type: "Submit", requestId, work: Object.fromEntries(shares) };
-    return [{ request, reply: { type: "SubmitResult", requestId }, ok: { outcome } }];
+    return [{ request, reply: { type: "SubmitResult", requestId } }];
   };
 }
 
 const submissions = {
-  transfer: submit({ p1: -1, p2: 1 }, "commit"),
-  audit: submit({ p1: 0, p2: 0 }, "commit"),
-  deposit: submit({ p1: 1 }, "commit"),
-  overdraft: submit({ p1: 1, p2: -1_000_000 }, "abort"),
+  transfer: submit({ p1: -1, p2: 1 }),
+  audit: submit({ p1: 0, p2: 0 }),
+  deposit: submit({ p1: 1 }),
+  overdraft: submit({ p1: 1, p2: -1_000_000 }),
 };
 
 /** With `inquires`, p1 asks for the outcome right after each vote, when the decision may be waiting for its sync. */

@@ -182,11 +182,12 @@ export class ParticipantContract {
         `p1 never voted yes on ${txn.id}, but ${report}. Expected no Decided`,
       );
     if (!hasVoted && outcome === "abort" && !txn.hasReceivedCommit) return;
+    // Without a crash, the Ack was right, and it is the abort that is wrong.
+    const isAckLost = txn.ackedBy !== undefined && txn.ackedBy !== this.#node.incarnation;
+    const citations = isAckLost ? [{ sender: "p1", type: "Ack", id: txn.id, mark: earlySendMark }] : [];
     if (outcome === "abort" && txn.hasReceivedCommit)
       fail(
-        anomalies.reversedCommit
-          .citing({ sender: "p1", type: "Ack", id: txn.id, mark: earlySendMark })
-          .of(txn.id),
+        anomalies.reversedCommit.citing(...citations).of(txn.id),
         `p1 had received Commit for ${txn.describe()}${this.#describeAck(txn)}, but ${report}`,
       );
     if (!(outcome === "commit" ? txn.hasReceivedCommit : txn.hasReceivedAbort))
