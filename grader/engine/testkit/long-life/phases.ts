@@ -63,7 +63,7 @@ export function runPhases<Message>(
     if (outage.isSurvivable) {
       const startInOutage = () => enterOutage(startOver(), index);
       wait = awaitService(clients) ?? awaitRetries(clients, startInOutage);
-      if (wait && (wait.loss || !awaitService(startInOutage()))) return { ...wait, outage: period };
+      if (wait && (wait.loss || survivesWhenNew(startOver, index))) return { ...wait, outage: period };
     }
     clients.endOutage(outage);
     const endMs = sim.now;
@@ -76,6 +76,17 @@ export function runPhases<Message>(
 function enterOutage<Message>(clients: LongLifeClients<Message>, index: number): LongLifeClients<Message> {
   clients.beginOutage(clients.life.outages[index] as LongOutage<Message>);
   return clients;
+}
+
+/** Returns whether an outage's first operation succeeds, whichever of a streak it is. No history can be to blame for that one. */
+function survivesWhenNew<Message>(startOver: () => LongLifeClients<Message>, index: number): boolean {
+  for (let count = 0; count < streakLength; count++) {
+    const clients = startOver();
+    const nouns = Object.keys(clients.life.operations);
+    awaitService(clients, count);
+    if (!isServed(enterOutage(clients, index), nouns[count % nouns.length] as string)) return false;
+  }
+  return true;
 }
 
 function isServed<Message>(clients: LifeClients<Message>, noun: string): boolean {
