@@ -57,6 +57,8 @@ export interface ConfirmedLoss<Message> {
   readonly effectCount: number;
   /** A bit mask of the unsynced writes that survive it. */
   readonly survivingWrites: number;
+  /** The suspicion's anomaly, which also cites the question and the answer that proved it. */
+  readonly anomaly: Anomaly;
   /** The failure's message. */
   readonly text: string;
   /** Returns a harness whose node is down, with the disk as it was just before the crash. */
@@ -100,8 +102,10 @@ function tryCrash<Message>(
   const loss = restartAndAsk(harness, createNode, suspicion);
   if (loss === undefined) return undefined;
   const crash = `The test crashed it right then${describeUnsyncedWrites(before.unsynced, survivingWrites)}`;
-  const text = `${suspicion.action}. ${crash}. After the restart, ${loss}`;
-  return { suspicion, effectCount: effects.length, survivingWrites, text, copyNode };
+  const text = `${suspicion.action}. ${crash}. After the restart, ${loss.text}`;
+  const exchange = loss.exchange.map((message) => ({ ...message, isLast: true }) as const);
+  const anomaly = { ...suspicion.anomaly, citations: [...(suspicion.anomaly.citations ?? []), ...exchange] };
+  return { suspicion, anomaly, effectCount: effects.length, survivingWrites, text, copyNode };
 }
 
 /** Performs a confirmed experiment again, on a harness that stands just before the crash, so that the trace shows it. */
@@ -122,16 +126,17 @@ function restartAndAsk<Message>(
   createNode: () => Node<Message, unknown>,
   suspicion: CrashSuspicion<Message>,
   recorder?: NodeRecorder,
-): string | undefined {
+): { readonly text: string; readonly exchange: readonly Message[] } | undefined {
   let node: RestartedNode<Message> | undefined;
   try {
     node = new RestartedNode(harness, createNode(), recorder);
-    return suspicion.describeLoss(node);
+    const text = suspicion.describeLoss(node);
+    return text === undefined ? undefined : { text, exchange: node.lastExchange };
   } catch (error) {
     // Unwritten and endless code have verdicts of their own.
     if (["NotImplemented", "RunawayLoop"].includes(Object(error).name)) throw error;
     // A node may object to a question that no correct peer would ask, which says nothing about its disk.
-    return node?.wasAsked ? undefined : `it threw ${String(error)}`;
+    return node?.wasAsked ? undefined : { text: `it threw ${String(error)}`, exchange: [] };
   }
 }
 
@@ -167,7 +172,7 @@ export function confirmDurability<Message>(
       const recorder =
         trace instanceof Trace ? new NodeRecorder(trace, node, () => harness.nowMs) : undefined;
       runUnobserved(() => showLoss(loss, harness, createNode, recorder));
-      return { anomaly: loss.suspicion.anomaly, text: `${loss.text}.`, ms: harness.nowMs };
+      return { anomaly: loss.anomaly, text: `${loss.text}.`, ms: harness.nowMs };
     },
   };
 }

@@ -20,6 +20,8 @@ type OfType<Message, Type> = Message extends { readonly type: infer Own }
 export class RestartedNode<Message> {
   /** Whether it has been sent anything. */
   wasAsked = false;
+  /** The last question that it has answered, and its answer. A trace must show them. */
+  lastExchange: Message[] = [];
   readonly #harness: NodeHarness<Message, unknown>;
   readonly #node: Node<Message, unknown>;
   readonly #recorder: NodeRecorder | undefined;
@@ -52,7 +54,9 @@ export class RestartedNode<Message> {
     answer: MessageFields<Type>,
   ): OfType<Message, Type> | undefined {
     this.deliver(from, question);
-    return this.awaitMessage(answer);
+    const message = this.awaitMessage(answer);
+    if (message) this.lastExchange = [question, message];
+    return message;
   }
 
   /** Returns the node's next message with these fields, or undefined if it sends none within 20 ms. */
