@@ -49,6 +49,41 @@ test("the monotonic clock follows the machine's, and has a new origin after a re
   expect(restarted).not.toBe(second);
 });
 
+test("syncs for every request, and lets the messages before a sync leave first", async () => {
+  const order: string[] = [];
+  const disk = new FileDisk(join(tempDir, "order"));
+  const onMessage = (ctx: Ctx, _from: string, message: unknown) => {
+    ctx.send("p1", `before ${message}`);
+    ctx.disk.set("a", message as number);
+    ctx.disk.sync();
+    ctx.send("p1", `after ${message}`);
+    ctx.setTimer("batch", 0);
+  };
+  const runtime = new NodeRuntime({
+    self: "c",
+    peers: ["p1"],
+    loadNode: async () => () => ({ onMessage, onTimer: (ctx) => ctx.send("p1", "timer") }),
+    disk,
+    // Like a socket, this writes only once the running callback has returned.
+    send: (_to, message) => process.nextTick(() => order.push(`${message}, ${disk.syncCount} synced`)),
+    yieldsBeforeSync: true,
+    onFault: ({ message }) => expect.fail(message),
+  });
+  await runtime.start();
+  runtime.receive("p1", 1);
+  runtime.receive("p1", 2);
+  await vi.waitFor(() =>
+    expect(order).toEqual([
+      "before 1, 0 synced",
+      "after 1, 1 synced",
+      "before 2, 1 synced",
+      "after 2, 2 synced",
+      "timer, 2 synced",
+    ]),
+  );
+  runtime.crash();
+});
+
 test("crashes between two effects, and restarts with only the synced writes", async () => {
   const onMessage = (ctx: Ctx) => {
     ctx.disk.set("a", 1);

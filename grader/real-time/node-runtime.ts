@@ -43,6 +43,8 @@ export interface NodeRuntimeOptions {
   readonly send: (to: NodeId, message: unknown) => void;
   /** Whether to handle all queued events as a batch, with a single sync. */
   readonly groupCommit?: boolean;
+  /** Whether a sync first lets the event loop turn, if the transport needs that to write out the messages sent before it. */
+  readonly yieldsBeforeSync?: boolean;
   /** Called before each effect. Returning true crashes the node instead of performing the effect. */
   readonly crashesBefore?: (effect: Effect) => boolean;
   readonly onCrash?: () => void;
@@ -60,14 +62,18 @@ export class NodeRuntime {
   sentCount = 0;
   readonly #options: NodeRuntimeOptions;
   readonly #seed = Date.now();
-  readonly #timers = new Map<string, NodeJS.Timeout>();
+  readonly #timers = new Map<string, Disposable>();
   /** The keys of the timers that are waiting in the inbox, and that no handler has canceled or reset since. */
   readonly #dueTimers = new Set<string>();
   #actor: Actor | undefined;
   #incarnation = 0;
   /** The events waiting for earlier handlers and their effects to finish. */
   #inbox: Event[] = [];
+  /** The effects that have yet to be performed, with the next one last. */
+  #effects: Effect[] = [];
   #isBusy = false;
+  /** The `sentCount` when the event loop last had a turn before a sync. */
+  #flushedCount = 0;
 
   constructor(options: NodeRuntimeOptions) {
     installTraps();
@@ -103,7 +109,8 @@ export class NodeRuntime {
     if (!this.#actor) return;
     this.#actor = undefined;
     this.#inbox = [];
-    for (const timer of this.#timers.values()) clearTimeout(timer);
+    this.#effects = [];
+    for (const timer of this.#timers.values()) timer[Symbol.dispose]();
     this.#timers.clear();
     this.#dueTimers.clear();
     this.#options.disk.close();
@@ -121,18 +128,20 @@ export class NodeRuntime {
     if (this.#options.groupCommit) {
       // Yield first, so that events arriving in the same turn of the event loop join this batch.
       setImmediate(() => {
-        this.#process(this.#inbox.splice(0));
+        this.#handleAll(this.#inbox.splice(0));
+        this.#performEffects();
         this.#isBusy = false;
         if (this.#inbox.length > 0) this.#drain();
       });
       return;
     }
     // Loop instead of recursing, or a node that keeps sending to itself would overflow the stack.
-    while (this.#inbox.length > 0) this.#process(this.#inbox.splice(0, 1));
-    this.#isBusy = false;
+    while (this.#performEffects() && this.#inbox.length > 0) this.#handleAll(this.#inbox.splice(0, 1));
+    if (this.#effects.length > 0) setImmediate(() => this.#drain());
+    else this.#isBusy = false;
   }
 
-  #process(events: readonly Event[]): void {
+  #handleAll(events: readonly Event[]): void {
     const effects = events.flatMap((event) => {
       if (event.kind === "timer" && !this.#dueTimers.delete(timerKey(event.timer))) return [];
       const requested = this.#handle(event);
@@ -142,10 +151,22 @@ export class NodeRuntime {
           this.#dueTimers.delete(effect.key);
       return requested;
     });
-    for (const effect of this.#options.groupCommit ? coalesceSyncs(effects) : effects) {
-      if (this.#actor && this.#options.crashesBefore?.(effect)) this.crash();
-      if (this.#actor) this.#perform(effect);
+    if (this.#actor)
+      this.#effects = (this.#options.groupCommit ? coalesceSyncs(effects) : effects).toReversed();
+  }
+
+  /** Returns false if it has stopped before a sync, so that the messages before that can leave. */
+  #performEffects(): boolean {
+    for (let effect = this.#effects.at(-1); effect; effect = this.#effects.at(-1)) {
+      if (effect.effect === "sync" && this.#options.yieldsBeforeSync && this.#flushedCount < this.sentCount) {
+        this.#flushedCount = this.sentCount;
+        return false;
+      }
+      this.#effects.pop();
+      if (this.#options.crashesBefore?.(effect)) this.crash();
+      else this.#perform(effect);
     }
+    return true;
   }
 
   #handle(event: Event): readonly Effect[] {
@@ -195,11 +216,17 @@ export class NodeRuntime {
       this.#dueTimers.add(key);
       this.#enqueue({ kind: "timer", timer });
     };
-    this.#timers.set(key, setTimeout(fire, Math.min(delayMs, 2 ** 31 - 1)));
+    // `setTimeout` takes at least 1 ms, whereas a timer of 0 ms should only wait for the messages that have arrived.
+    this.#timers.set(
+      key,
+      delayMs === 0 ? setImmediate(fire) : setTimeout(fire, Math.min(delayMs, 2 ** 31 - 1)),
+    );
   }
 
   #cancelTimer(key: string): void {
-    clearTimeout(this.#timers.get(key));
+    this.#timers.get(key)?.[Symbol.dispose]();
+    // It may have fired while its handler's earlier effects were waiting.
+    this.#dueTimers.delete(key);
     this.#timers.delete(key);
   }
 }

@@ -8,7 +8,7 @@ import type { ClusterData } from "../data/cluster-data.ts";
 import type { NodeReport } from "../node-protocol.ts";
 import type { SqlConsole } from "../sql-console.ts";
 import type { ClusterPlan, Supervisor } from "../supervisor.ts";
-import type { OperationRecord } from "../workload/generator.ts";
+import type { ClientWorkload, OperationRecord } from "../workload/generator.ts";
 import { createSyntaxError, type HelpEntry, listCommandNames } from "./console-commands.ts";
 
 /** What an extension may use of the console. */
@@ -66,6 +66,8 @@ export interface ConsoleExtension {
   takeNews?(): readonly string[];
   /** Says what to do about a node with a damaged disk, if there is a better way than to erase the cluster. */
   suggestRepair?(id: NodeId): string | undefined;
+  /** Supplies the clients of `load`, for a store that has only its own commands. */
+  createWorkload?(): ClientWorkload;
   /** Chooses the keys that the clients of `load` use. They must start with "load:". */
   chooseHotKeys?(): Promise<readonly string[]>;
   /** Replaces the check of those clients' history, for a store that doesn't guarantee linearizability. */

@@ -9,6 +9,7 @@ import type { NodeId } from "#lib/sim";
 import type { Action, Decided, SubmitResult, WorkResult } from "#protocol/10-two-phase-commit";
 import { UsageError } from "#support/usage-error.ts";
 import { type BankCall, coordinators, type InDoubt, placement } from "./index.ts";
+import { checkTransfers, createTransferLoad } from "./transfer-load.ts";
 
 /** A running participant that hasn't inquired for this long knows the outcome, and a crash lost its `Decided`. */
 const maxSilenceMs = 5_000;
@@ -40,6 +41,8 @@ class BankConsole implements ConsoleExtension {
       runOn: (id) => this.#printBalances(this.#chooseCoordinator(id)),
     },
   ];
+  readonly createWorkload = () => createTransferLoad(this.#host.supervisor);
+  readonly checkHistory = checkTransfers;
   readonly #host: ConsoleHost;
   readonly #doubts = new Map<string, Doubt>();
   readonly #news: string[] = [];
@@ -59,7 +62,9 @@ class BankConsole implements ConsoleExtension {
 
   /** The next transaction would run into the locks of a participant that is just about to learn an outcome. */
   hasCaughtUp(): boolean {
-    const { supervisor } = this.#host;
+    const { supervisor, hasClients } = this.#host;
+    // Under load, some transaction is always in doubt for a moment.
+    if (hasClients()) return true;
     const running = supervisor.listRunning();
     const canEnd = ({ participant, coordinator }: Doubt) =>
       running.includes(participant) &&
@@ -79,7 +84,7 @@ class BankConsole implements ConsoleExtension {
     const running = this.#host.supervisor.listRunning();
     for (const doubt of this.#doubts.values()) {
       // A participant that has stopped may have learned the outcome just before.
-      if (!running.includes(doubt.participant)) continue;
+      if (!running.includes(doubt.participant) || this.#host.hasClients()) continue;
       if (!doubt.isAnnounced) this.#news.push(`${doubt.participant} is in doubt about ${doubt.id}`);
       doubt.isAnnounced = true;
     }

@@ -1,18 +1,15 @@
 import type { ViewSection } from "#cluster/stores/view.ts";
 import type { HostContext } from "#lib/component";
-import type {
-  Outcome,
-  ParticipantMessage,
-  Prepare,
-  TransactionId,
-  Work,
-} from "#protocol/10-two-phase-commit";
+import type { Outcome, ParticipantMessage, TransactionId } from "#protocol/10-two-phase-commit";
 
 /** The number of transactions whose outcomes a node remembers for `show`. */
 const maxOutcomes = 100;
 const note = "Locks and transactions are what each node's messages have shown since it started.";
-/** Opens the names of our own records, which list the accounts of each transaction that is in doubt. */
+/** Opens the names of our own records, which list the accounts of each transaction that is being prepared or in doubt. */
 const recordPrefix = "observed/";
+
+const listBriefly = (ids: readonly TransactionId[]) =>
+  ids.length > 3 ? `${ids.length} transactions` : ids.join(", ");
 
 /** What a node has revealed of its most recent transactions. */
 export class TransactionStates {
@@ -46,9 +43,7 @@ export class TransactionStates {
 /** Follows a participant's doubts and locks through its messages, since its disk may have any layout. */
 export class ParticipantObserver {
   readonly states = new TransactionStates();
-  /** The accounts of each transaction that has been prepared, but not voted on. */
-  readonly #unvoted = new Map<TransactionId, readonly string[]>();
-  /** The transactions that were in doubt at some time before the restart, until the participant says more or `#patienceEndMs`. */
+  /** The transactions that were being prepared or in doubt before the restart, until the participant says more or `#patienceEndMs`. */
   readonly #earlier: Set<TransactionId>;
   readonly #patienceEndMs: number;
 
@@ -58,35 +53,33 @@ export class ParticipantObserver {
     this.#patienceEndMs = monotonicNow + patienceMs;
   }
 
-  onPrepare({ id, work }: Prepare<Work>): void {
-    this.#unvoted.set(
-      id,
-      work.map(({ account }) => account),
-    );
+  /**
+   * Sees a message before the participant does. An inquiry after a restart names only the transaction, so its accounts must
+   * be durable. The participant's own sync takes care of that, since one of ours would hide what the code saves by batching.
+   */
+  onReceive({ disk }: HostContext, message: ParticipantMessage): void {
+    const key = recordPrefix + message.id;
+    if (message.type === "Commit" && disk.get(key) !== undefined) disk.delete(key);
+    if (message.type === "Prepare" && this.states.get(message.id) !== "commit")
+      disk.set(
+        key,
+        message.work.map(({ account }) => account),
+      );
   }
 
   /** Records a message that the participant has sent, and returns whether it shows the participant to be in doubt. */
   onSend(ctx: HostContext, message: ParticipantMessage): boolean {
     const { disk } = ctx;
     const { type, id } = message;
-    const accounts = this.#unvoted.get(id);
-    if (type === "Vote") this.#unvoted.delete(id);
     // A participant may repeat its yes when a duplicate Prepare arrives after the commit.
     const isInDoubt =
       type === "Inquire" || (type === "Vote" && message.yes && this.states.get(id) !== "commit");
     const outcome = type === "Decided" ? message.outcome : type === "Ack" ? "commit" : undefined;
+    const isOver = outcome !== undefined || (type === "Vote" && !isInDoubt);
+    if (isOver && disk.get(recordPrefix + id) !== undefined) disk.delete(recordPrefix + id);
     if (!isInDoubt && !outcome) return false;
     this.states.set(id, outcome ?? "in doubt");
     this.#earlier.delete(id);
-    // An inquiry after a restart names only the transaction, so its accounts must be durable.
-    if (isInDoubt && accounts) {
-      disk.set(recordPrefix + id, accounts);
-      disk.sync();
-    } else if (outcome && disk.get(recordPrefix + id) !== undefined) {
-      disk.delete(recordPrefix + id);
-      // A participant needn't sync an abort, and if a crash loses that, it is in doubt again.
-      if (outcome === "commit") disk.sync();
-    }
     if (type === "Vote" && !this.isRecovering(ctx)) this.#forgetEarlier(ctx);
     return isInDoubt;
   }
@@ -100,9 +93,9 @@ export class ParticipantObserver {
   /** Returns a phrase about the participant's doubts, if any are known. */
   describe(ctx: HostContext): string | undefined {
     const inDoubt = this.states.listInDoubt();
-    if (inDoubt.length > 0) return `is in doubt about ${inDoubt.join(", ")}`;
+    if (inDoubt.length > 0) return `is in doubt about ${listBriefly(inDoubt)}`;
     return this.isRecovering(ctx)
-      ? `voted yes on ${[...this.#earlier].join(", ")} before it restarted`
+      ? `may be in doubt about ${listBriefly([...this.#earlier])} from before it restarted`
       : undefined;
   }
 

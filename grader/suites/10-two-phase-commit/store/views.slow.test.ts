@@ -20,8 +20,7 @@ function checkParticipant({ status, readSection, instances }: NodeObservation): 
   const named = status.match(/n\d-\d+-\d+/g) ?? [];
   if (status.startsWith("is in doubt"))
     for (const id of named) assert.equal(getRecord(id)?.state, "prepared");
-  // Our participant keeps a record of every transaction that it has voted yes on.
-  else for (const id of named) assert.ok(getRecord(id));
+  else for (const id of named) assert.ok(status.startsWith("may be in doubt"), id);
   for (const [id, cell] of readSection("transaction", ids))
     if (cell !== null) assert.equal(cell, stateNames[getRecord(id)!.state]);
   for (const [account, holder] of readSection("lock", Object.keys(placement))) {
@@ -68,6 +67,9 @@ test("status and show state nothing false under random faults", async () => {
   });
   expect([...shown].sort()).toEqual(["abort", "commit", "in doubt", "lock"]);
   expect([...statuses]).toEqual(
-    expect.arrayContaining(["is in doubt about nN-N-N", "voted yes on nN-N-N before it restarted"]),
+    expect.arrayContaining([
+      "is in doubt about nN-N-N",
+      "may be in doubt about nN-N-N from before it restarted",
+    ]),
   );
 });
