@@ -33,7 +33,7 @@ const editorialFields: readonly string[] = [
     "requiredTerms",
     "reachedTodos",
   ] satisfies (keyof Rubric)[]),
-  ...(["effort", "stepHints", "failureHints"] satisfies (keyof PartRubric)[]),
+  ...(["effort", "stepHints", "targetHints", "failureHints"] satisfies (keyof PartRubric)[]),
 ];
 
 const listGradedFields = (rubric: object) =>

@@ -20,6 +20,7 @@ import { commonRules } from "./rules.ts";
 import { sealedExtension, unseal } from "./sealed-suites.ts";
 import { countLessonSteps, parseStepHints } from "./step-hints.ts";
 import { joinStubLines } from "./stub-file.ts";
+import { parseTargetHints } from "./target-hints.ts";
 import { readTestDeclarations, type TestSource } from "./test-declarations.ts";
 
 /** The file at the root of a handout that lists its contents. A clone doesn't have one. */
@@ -196,6 +197,7 @@ async function completeRubric(root: string, definition: RubricDefinition): Promi
   const headingCounts = new Map(parts.map((part) => [part.part, listStepHeadings(part).length]));
   const failureHints = parseFailureHints(markdown, hintsPath, headingCounts, anomalies);
   const stepHints = parseStepHints(markdown, hintsPath, stepCounts, anomalies);
+  const targetHints = parseTargetHints(markdown, hintsPath, [...stepCounts.keys()]);
   const todosPath = suitePath(root, definition.chapter, reachedTodosFile);
   return {
     ...definition,
@@ -205,6 +207,7 @@ async function completeRubric(root: string, definition: RubricDefinition): Promi
       ...part,
       failureHints: failureHints.get(part.part) ?? [],
       stepHints: stepHints.get(part.part) ?? {},
+      ...(targetHints.has(part.part) && { targetHints: targetHints.get(part.part) ?? {} }),
     })),
   };
 }

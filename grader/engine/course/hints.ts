@@ -7,6 +7,7 @@
 import { type FailureHint, getStepNumber, type PartRubric } from "./rubric.ts";
 import { commonAnomalies } from "./rules.ts";
 import { findResponsibleStep, stepSectionPattern } from "./step-hints.ts";
+import { targetSectionPattern } from "./target-hints.ts";
 
 /** The name of the file in a chapter's suite folder that holds its failure hints. */
 export const failureHintsFile = "hints.md";
@@ -113,6 +114,8 @@ export interface HintedFailure {
   readonly occurrences?: readonly string[] | undefined;
   /** The first unfinished step, or the section of the checklist that follows the steps. */
   readonly step?: { readonly heading: string } | undefined;
+  /** The number of the target that the learner is tuning toward, and whether their code passes for now. */
+  readonly target?: { readonly number: number; readonly isPassing: boolean } | undefined;
 }
 
 interface SuspectedLine {
@@ -135,11 +138,12 @@ export function formatSuspects(suspects: readonly SuspectedLine[]): string {
 
 /**
  * Lists a part's hints in the order in which they are revealed: the one about the current failure, the suspects, and
- * then the question, the recipe and our edit for the step that it is about.
+ * then the question, the recipe and our edit for the step that it is about. Code that passes gets the hints of its next
+ * target instead, and those that have been revealed stay in the list if an edit breaks it.
  */
 export function listHints(
-  part: Pick<PartRubric, "failureHints" | "stepHints">,
-  { anomaly, cause, suspects = [], isUnranked, hasNodes, occurrences, step }: HintedFailure,
+  part: Pick<PartRubric, "failureHints" | "stepHints" | "targetHints">,
+  { anomaly, cause, suspects = [], isUnranked, hasNodes, occurrences, step, target }: HintedFailure,
   revealed: readonly string[],
 ): OfferedHint[] {
   const offer = (label: string, text: string, key = text) => ({
@@ -148,6 +152,10 @@ export function listHints(
     key,
     isRevealed: revealed.includes(key),
   });
+  const forTarget = Object.entries(part.targetHints?.[target?.number ?? 0] ?? {}).map(([name, text]) =>
+    offer(`The ${name} for target ${target?.number}`, text, `target ${target?.number} ${name}`),
+  );
+  if (target?.isPassing && forTarget.length > 0) return forTarget;
   const common = anomaly && commonHints.find(({ anomalies }) => anomalies.includes(anomaly.name));
   // What a chapter says about an exception concerns its nodes.
   const current =
@@ -173,6 +181,7 @@ export function listHints(
   // A step has already told the learner which functions to look at.
   const showsSuspects = number === undefined && !cause?.isConfirmed && (suspects.length > 0 || isUnranked);
   return [
+    ...forTarget.filter(({ isRevealed }) => isRevealed),
     ...(current ? [offer("About this failure", current.text + addition, current.text)] : []),
     ...(showsSuspects
       ? [
@@ -209,10 +218,12 @@ export function parseFailureHints(
     Array.from({ length: stepCounts.get(part) ?? 0 }, (_, i) => `${part}/${i + 1}`);
   const places = [...parts, ...parts.flatMap(listSteps), anyPart];
   const sections = new Map<string, FailureHint[]>(places.map((name) => [name, []]));
-  // The steps' sections are blanked instead of removed, so that an error has the right line number.
+  // The other sections are blanked instead of removed, so that an error has the right line number.
+  const blank = (section: string) => section.replace(/.+/g, "");
   const source = markdown
     .replaceAll("\r\n", "\n")
-    .replace(stepSectionPattern, (section) => section.replace(/.+/g, ""));
+    .replace(stepSectionPattern, blank)
+    .replace(targetSectionPattern, blank);
   let names: string[] | undefined;
   for (const { 0: block, index } of source.matchAll(/^.+(?:\n.+)*/gm)) {
     const invalid = (problem: string) =>
@@ -248,8 +259,9 @@ export function parseFailureHints(
 }
 
 /** Returns the text of every hint that a part's author wrote. */
-export function listHintTexts({ stepHints = {}, failureHints = [] }: PartRubric): string[] {
+export function listHintTexts({ stepHints = {}, targetHints = {}, failureHints = [] }: PartRubric): string[] {
   return [
+    ...Object.values(targetHints).flatMap(({ idea, trap, recipe }) => [idea, trap, recipe]),
     ...Object.values(stepHints).flatMap(({ question, recipe }) => [question, recipe]),
     ...failureHints.map(({ text }) => text),
   ];

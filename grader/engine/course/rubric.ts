@@ -48,6 +48,8 @@ export interface PartRubric {
   readonly teaches?: readonly string[];
   /** The hints of each step, by its number, from the chapter's `hints.md`. */
   readonly stepHints?: { readonly [step: number]: StepHints };
+  /** The hints of each target of its workload, by its number, from the same file. */
+  readonly targetHints?: { readonly [target: number]: TargetHints };
   /** Hints about particular failures, from the chapter's `hints.md`. The first one that matches is offered. */
   readonly failureHints?: readonly FailureHint[];
 }
@@ -89,6 +91,13 @@ export interface StepHints {
   /** The anomalies that this step alone prevents. A test of the whole part that finds one links to this step. */
   readonly anomalies: readonly string[];
   readonly question: string;
+  readonly recipe: string;
+}
+
+/** The hints of one target, in Markdown. */
+export interface TargetHints {
+  readonly idea: string;
+  readonly trap: string;
   readonly recipe: string;
 }
 
@@ -136,7 +145,10 @@ export interface RubricDefinition extends Omit<Rubric, "parts"> {
   readonly parts: readonly PartDefinition[];
 }
 
-type PartDefinition = Omit<PartRubric, "tests" | "headings" | "failureHints" | "stepHints" | "todos">;
+type PartDefinition = Omit<
+  PartRubric,
+  "tests" | "headings" | "failureHints" | "stepHints" | "targetHints" | "todos"
+>;
 
 /** Validates a rubric when its module loads, so that the author sees any mistake before a learner can. */
 export function rubric(definition: RubricDefinition): RubricDefinition {

@@ -6,6 +6,7 @@ import type { PartState } from "../course/learning-path.ts";
 import type { PartRubric } from "../course/rubric.ts";
 import { findNextSection } from "../course/step-hints.ts";
 import type { ProgressRecord, SavedResult } from "./record.ts";
+import { findNextTarget } from "./saved-figures.ts";
 
 /** The result that counts for a part, and how its code has changed since. */
 export interface CheckedScore extends SavedResult {
@@ -97,7 +98,9 @@ export function findResumeStep(progress: ProgressRecord, part: string): number {
 export function listSavedHints(progress: ProgressRecord, rubric: PartRubric): OfferedHint[] {
   const { part } = rubric;
   const step = findNextSection(rubric, findOpenStep(progress, part) - 1);
-  return listHints(rubric, { ...progress.results[part]?.lead, step }, progress.hints[part] ?? []);
+  const result = progress.results[part];
+  const target = findNextTarget(progress, part, result);
+  return listHints(rubric, { ...result?.lead, step, target }, progress.hints[part] ?? []);
 }
 
 /**
