@@ -18,8 +18,10 @@ export interface WorkloadCosts {
 
 /** Something to tune toward. It counts only along with the targets before it. */
 export interface CostTarget {
-  /** The heading of the section that explains it, in the chapter's core. */
+  /** The heading of its section in the chapter's core. It names the goal, and leaves the technique to the hints. */
   readonly heading: string;
+  /** The file in which to start. */
+  readonly file: string;
   /** The least capacity, and the most of any other figure. */
   readonly limits: WorkloadCosts["values"];
 }
@@ -67,8 +69,8 @@ export interface CostWorkload<Impl, Message = unknown> {
   /** A further figure that a target needs, and the rate at which to measure it. */
   readonly busy?: { readonly perSecond: number; readonly measure: "syncs" | "p99Ms" };
   readonly targets?: readonly CostTarget[];
-  /** Creates the nodes, and any applications that stand in for their peers. */
-  createCluster(): Pick<Cluster<Impl>, "nodes" | "applications">;
+  /** Creates the nodes, any applications that stand in for their peers, and the checks that every measured run must pass. */
+  createCluster(): Pick<Cluster<Impl>, "nodes" | "applications" | "invariants">;
   createRequest(call: WorkloadCall): Message;
   /** Returns how a message ends a call, or undefined if it doesn't. After "fail", the client tries again with a new ID. */
   readReply(message: Message, call: WorkloadCall): "ok" | "fail" | undefined;

@@ -114,7 +114,7 @@ export interface Scenario<Impl> {
   /** The time for which a sync keeps its node busy, in ms. Only a measurement of costs sets it. @default 0 */
   readonly syncMs?: number;
   /** The same for the handling of a message. @default 0 */
-  readonly handlingMs?: number;
+  readonly handlingMs?: number | ((message: unknown) => number);
   /**
    * The minimum half-width of the interval returned by `ctx.clock()`, in ms.
    *

@@ -112,7 +112,7 @@ export {
   resolveInvariant,
   validateProperty,
 } from "./invariants/validate-invariants.ts";
-export { canonical, copyAndFreeze, type Json, MisuseError, timerKey } from "./json.ts";
+export { canonical, copyAndFreeze, getTypeName, type Json, MisuseError, timerKey } from "./json.ts";
 export type { ActorSnapshot, HeldEvent, ManualControl } from "./manual-control.ts";
 export { app, type Context, type Node } from "./node.ts";
 export { NodeHarness } from "./node-harness.ts";

@@ -71,7 +71,7 @@ export interface SimulationOptions {
    */
   readonly syncMs?: number | undefined;
   /** The time for which a message keeps a node busy in the same way, in ms, unless the node sent it to itself. @default 0 */
-  readonly handlingMs?: number | undefined;
+  readonly handlingMs?: number | ((message: unknown) => number) | undefined;
   /**
    * The minimum half-width of the interval returned by `ctx.clock()`, in ms.
    *

@@ -376,8 +376,10 @@ export class Simulation {
       actor.deferred.push(entry);
       return undefined;
     }
-    if (kind === "message" && actor.createNode && entry.from !== actor)
-      actor.busyUntilMs = this.now + (this.#options.handlingMs ?? 0);
+    if (kind === "message" && actor.createNode && entry.from !== actor) {
+      const { handlingMs = 0 } = this.#options;
+      actor.busyUntilMs = this.now + (typeof handlingMs === "number" ? handlingMs : handlingMs(value));
+    }
     this.#runHash.currentRow = this.#runHash.addRow(
       kind,
       this.now,

@@ -60,7 +60,7 @@ export function useWorkbench(props: WorkbenchProps) {
   const selection = useSelection(lesson, grading, graded.examples);
   const pass = findPass(selection, graded);
 
-  const costs = useCosts(workspace, grading, selection.verdict);
+  const costs = useCosts(workspace, grading, selection, panel === "costs", isOutdated);
   // A run is of one version of the code, while the chart follows each grading.
   useLayoutEffect(() => void (panel === "cost-run" && showPanel("costs")), [costs?.measured]);
 

@@ -5,11 +5,10 @@
 
 import { CompilerError, compileFiles, listLocations } from "#engine/compiler/compile-files.ts";
 import type { CompiledFile, CompiledSubmission, SubmissionSource } from "#engine/compiler/submission.ts";
-import type { CostRequest } from "#engine/replay/costs/cost-run.ts";
+import type { MeasurementCall } from "#engine/replay/costs/measurements.ts";
 import { diagnosePart } from "#engine/replay/diagnosis/diagnose-part.ts";
 import type { Diagnosis, DiagnosisRequest } from "#engine/replay/diagnosis/request.ts";
 import type { PassingRun, PassingRunRequest } from "#engine/replay/passing-run.ts";
-import type { PartCosts } from "#engine/report/cost-figures.ts";
 import { resetOutput, setOutputListener } from "#engine/runner/worker/console.ts";
 import type { JournalEntry } from "#engine/runner/worker/journal.ts";
 import { setProgressListener } from "#engine/runner/worker/liveness/progress.ts";
@@ -34,7 +33,7 @@ export type BrowserWorkerRequest =
   | { readonly type: "grade"; readonly part: string; readonly selection: TestSelection }
   | { readonly type: "diagnose"; readonly request: DiagnosisRequest }
   | { readonly type: "find-passing-run"; readonly request: PassingRunRequest }
-  | { readonly type: "measure-costs"; readonly request: CostRequest }
+  | ({ readonly type: "measure" } & MeasurementCall)
   | { readonly type: "record-run"; readonly replay: string; readonly untilMs: number }
   | { readonly type: "take-over"; readonly request: PositionRequest }
   | { readonly type: "capture"; readonly failure: FailureToRerun };
@@ -49,7 +48,7 @@ export type BrowserWorkerEvent =
   | { readonly event: "loaded"; readonly ms: number; readonly locations: readonly string[] }
   | { readonly event: "diagnosis"; readonly diagnosis: Diagnosis }
   | { readonly event: "passing-run"; readonly run: PassingRun | undefined }
-  | { readonly event: "costs"; readonly costs: PartCosts }
+  | { readonly event: "measured"; readonly result: unknown }
   | { readonly event: "recorded"; readonly recording: Recording }
   | { readonly event: "move"; readonly index: number }
   | { readonly event: "position"; readonly result: PositionResult }
@@ -91,12 +90,9 @@ async function handleRequest(request: BrowserWorkerRequest): Promise<void> {
   else if (request.type === "find-passing-run") {
     const { findPassingRun } = await import("#engine/replay/passing-run.ts");
     post({ event: "passing-run", run: await findPassingRun(request.request) });
-  } else if (request.type === "measure-costs") {
-    const { measureCosts } = await import("#engine/replay/costs/measure.ts");
-    post({
-      event: "costs",
-      costs: measureCosts(request.request, await importScenarios(slug), getSubmission()),
-    });
+  } else if (request.type === "measure") {
+    const { measure } = await import("#engine/replay/costs/measurements.ts");
+    post({ event: "measured", result: measure(request, await importScenarios(slug), getSubmission()) });
   } else if (request.type === "record-run") {
     const { recordReplay } = await import("#engine/replay/passing-run.ts");
     post({ event: "recorded", recording: await recordReplay(slug, request.replay, request.untilMs) });

@@ -8,13 +8,14 @@ import { runMeasurement } from "#engine/replay/costs/run-measurement.ts";
 import { type PartCosts, toSavedFigures } from "#engine/report/cost-figures.ts";
 import { formatCosts } from "#engine/report/cost-text.ts";
 import type { Grader } from "#engine/runner/grader.ts";
+import { hasCosts } from "#engine/runner/has-costs.ts";
 import { listReplacedLayers } from "#engine/runner/layer-findings.ts";
 import { ResultCache } from "#engine/runner/result-cache.ts";
 import type { ChapterVerdict, PartVerdict } from "#engine/runner/score.ts";
-import { print } from "./output.ts";
+import { print, setStatus } from "./output.ts";
 import type { GradeRequest } from "./request.ts";
 
-/** Returns a part's costs and their text, if it passes and has a workload. */
+/** Returns a part's costs and their text, if it has any. */
 export async function measurePart(
   grader: Grader,
   { root, against, trust, code, memory = "none" }: GradeRequest,
@@ -23,7 +24,7 @@ export async function measurePart(
   signal: AbortSignal | undefined,
 ) {
   const { workload } = part.rubric;
-  if (part.status !== "passed" || workload === undefined) return undefined;
+  if (workload === undefined || !hasCosts(part)) return undefined;
   // After a save, the figures wouldn't be those of the code that passed.
   const graded = code?.get(slug);
   if (graded && graded.textHash !== readLearnerCode(root, slug).textHash) return undefined;
@@ -40,6 +41,41 @@ export async function measurePart(
   return { costs, lines: ["", ...formatCosts(slug, costs, { replacedLayers, against, trust })] };
 }
 
+/** Measuring is announced only if it takes longer than this. */
+const noticeDelayMs = 1000;
+
+/** Does some measuring, and says so if it takes long. Ctrl+C then ends only the measuring. */
+async function measureUnlessSkipped(
+  measure: (signal: AbortSignal) => Promise<void>,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const skip = new AbortController();
+  const onInterrupt = () => skip.abort();
+  using cleanUp = new DisposableStack();
+  // In watch mode, which has a signal of its own, a save ends the measuring, and Ctrl+C quits.
+  const timer = setTimeout(() => {
+    setStatus(`… measuring costs. ${signal ? "A save" : "Ctrl+C"} skips this`);
+    if (signal) return;
+    // These would end the process.
+    const others = process.listeners("SIGINT");
+    process.on("SIGINT", onInterrupt);
+    for (const listener of others) process.off("SIGINT", listener);
+    cleanUp.defer(() => {
+      for (const listener of others) process.on("SIGINT", listener);
+      process.off("SIGINT", onInterrupt);
+    });
+  }, noticeDelayMs);
+  cleanUp.defer(() => {
+    clearTimeout(timer);
+    setStatus("");
+  });
+  try {
+    await measure(signal ?? skip.signal);
+  } catch (error) {
+    if (!skip.signal.aborted) throw error;
+  }
+}
+
 /** Prints the costs of a part that was graded alone. Returns those by part, or every passing part's for `--json`. */
 export async function reportCosts(
   grader: Grader,
@@ -50,12 +86,15 @@ export async function reportCosts(
   const { targets, json } = request;
   const isSinglePart = targets.length === 1 && targets[0]?.parts?.length === 1;
   const costsByPart = new Map<string, PartCosts>();
-  for (const { rubric, parts } of isSinglePart || json !== undefined ? verdicts : []) {
-    for (const part of parts) {
-      const measured = await measurePart(grader, request, rubric.chapter, part, signal);
-      if (measured) costsByPart.set(part.rubric.part, measured.costs);
-      if (measured && isSinglePart) print(measured.lines);
+  const measureAll = async (stop: AbortSignal) => {
+    for (const { rubric, parts } of verdicts) {
+      for (const part of parts) {
+        const measured = await measurePart(grader, request, rubric.chapter, part, stop);
+        if (measured) costsByPart.set(part.rubric.part, measured.costs);
+        if (measured && isSinglePart) print(measured.lines);
+      }
     }
-  }
+  };
+  if (isSinglePart || json !== undefined) await measureUnlessSkipped(measureAll, signal);
   return costsByPart;
 }

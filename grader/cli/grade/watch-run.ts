@@ -5,6 +5,7 @@ import { type ContextLookup, formatNextStep } from "#engine/report/next-step.ts"
 import { isStillRunning } from "#engine/report/step-progress.ts";
 import { formatChapter, formatChapterBriefly } from "#engine/report/terminal.ts";
 import type { GradeOptions, Grader } from "#engine/runner/grader.ts";
+import { hasCosts } from "#engine/runner/has-costs.ts";
 import {
   type ChapterVerdict,
   findCurrentStep,
@@ -79,11 +80,11 @@ export class WatchRun {
     if (parts.length === 0) return;
     const current = this.#finished[0]?.parts[0];
     if (current) {
-      this.#show([], "grading the other parts");
+      this.#show([], hasCosts(current) ? "measuring costs" : "grading the other parts");
       const { chapter } = this.#rubric;
       const measured = await measurePart(this.#grader, this.#request, chapter, current, this.#options.signal);
       this.#costLines = measured?.lines ?? [];
-      if (measured) this.#show([], "grading the other parts");
+      if (hasCosts(current)) this.#show([], "grading the other parts");
     }
     await this.#grade(parts, {});
   }

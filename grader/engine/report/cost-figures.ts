@@ -1,5 +1,6 @@
 /* The conditions under which costs are measured, and the form of the result. */
 import type { CostFigureId, CostTarget, WorkloadCosts } from "#lib/nemesis";
+import type { NodeId, SourceLine } from "#lib/sim";
 
 /** The times are those of one data center. Each is exact in binary, so their sums are too. */
 export const costTimes = { delayMs: 1, syncMs: 2, handlingMs: 0.25 };
@@ -32,22 +33,59 @@ export interface CostFigure extends MeasuredRun {
   readonly ours: number;
 }
 
+/** Something that takes time. */
+export interface TimedActivity {
+  readonly kind: "message" | "sync" | "timer";
+  /** The type of the message, or else the node that syncs or waits. */
+  readonly name: string;
+  readonly ms: number;
+  /** The line that syncs, or that sends the message, if the code was compiled to track its lines. */
+  readonly source?: SourceLine | undefined;
+}
+
+/** What keeps a node busy in an average second, with the longest activity first. */
+export interface NodeProfile {
+  readonly node: NodeId;
+  readonly busyMs: number;
+  readonly activities: readonly TimedActivity[];
+  /** The size of its batches, if it syncs at all. */
+  readonly requestsPerSync?: number;
+}
+
+/** Where a design's time goes. */
+export interface CostProfile {
+  /** The first rate beyond the capacity, and the nodes at that rate, with the busiest first. */
+  readonly perSecond: number;
+  readonly nodes: readonly NodeProfile[];
+  /** The seed of a lone request's run, and that request's critical path. */
+  readonly seed: number;
+  readonly stages: readonly TimedActivity[];
+}
+
 /** The costs of a part that passes. */
 export interface MeasuredCosts {
   /** A phrase that can follow "each". */
   readonly operation: string;
-  /** Sentences about the times and the cluster. */
+  /** A sentence about the cluster, or nothing. */
   readonly note: string;
   readonly busyPerSecond?: number | undefined;
   readonly figures: readonly CostFigure[];
+  readonly profile: CostProfile;
   readonly curves: { readonly [whose in "yours" | "ours"]: WorkloadCosts["curve"] };
   readonly targets: readonly (CostTarget & { readonly isReached: boolean })[];
   /** A replica that never synced the lone operation. Leaving work undone reaches no target. */
   readonly skippedReplica?: string | undefined;
 }
 
+/** The reason why a measurement has no result. */
+export interface CostProblem {
+  readonly problem: string;
+  /** The run in which the code broke a guarantee, if that is the reason. */
+  readonly violation?: Pick<MeasuredRun, "replay" | "endMs">;
+}
+
 /** A part's costs, or the reason why it has none. Neither affects its points. */
-export type PartCosts = MeasuredCosts | { readonly problem: string };
+export type PartCosts = MeasuredCosts | CostProblem;
 
 /** Returns what the record of progress keeps of a measurement. */
 export function toSavedFigures({ figures, curves, targets }: MeasuredCosts) {

@@ -2,11 +2,50 @@
 import type { CostFigureId } from "#lib/nemesis";
 import { formatNumber, pluralize } from "#lib/text";
 import type { SavedFigures } from "../progress/record.ts";
-import { getFigureId, limitMs, type MeasuredCosts, overloadMs } from "./cost-figures.ts";
+import {
+  type CostProblem,
+  type CostProfile,
+  getFigureId,
+  limitMs,
+  type MeasuredCosts,
+  overloadMs,
+  type TimedActivity,
+} from "./cost-figures.ts";
+
+/** A node that is busy for less of each second than this is no bottleneck. */
+const minBottleneckMs = 800;
 
 /** Says why a part that passes has no figures. */
-export function describeCostProblem(problem: string): string {
-  return `The pass stands, but its costs couldn't be measured. ${problem}`;
+export function describeCostProblem({ problem, violation }: CostProblem): string {
+  return violation
+    ? `The points stand, but no figure or target counts, because the code broke a guarantee while it was measured. ${problem}`
+    : `The pass stands, but its costs couldn't be measured. ${problem}`;
+}
+
+/** Formats a time in every second as a share of it. */
+export const formatShare = (ms: number): string => `${Math.round(ms / 10)}%`;
+
+/** Formats the size of a node's batches. */
+export function formatBatch(requestsPerSync: number): string {
+  const size = Number(requestsPerSync.toPrecision(2));
+  return `${formatNumber(size)} ${size === 1 ? "request" : "requests"} a sync`;
+}
+
+/** Names one of a node's activities. */
+export const labelActivity = ({ kind, name }: TimedActivity): string => (kind === "sync" ? "syncs" : name);
+
+/** Names a stage of a lone request. */
+export const labelStage = ({ kind, name }: TimedActivity): string =>
+  kind === "message" ? name : `${kind} at ${name}`;
+
+/** Names the bottleneck. */
+export function describeBottleneck({ perSecond, nodes: [busiest] }: CostProfile): string {
+  const rate = `At ${formatFigure("capacity.perSecond", perSecond)}`;
+  const main = busiest?.activities[0];
+  if (!main || busiest.busyMs < minBottleneckMs)
+    return `${rate}, every node is idle at least ${formatShare(1000 - (busiest?.busyMs ?? 0))} of the time, so requests are waiting for something else.`;
+  const share = formatShare((1000 * main.ms) / busiest.busyMs);
+  return `${rate}, ${busiest.node} is busy ${formatShare(busiest.busyMs)} of the time, and ${share} of that is ${labelActivity(main)}.`;
 }
 
 export function labelFigure(id: CostFigureId, { busyPerSecond = 0 }: MeasuredCosts): string {

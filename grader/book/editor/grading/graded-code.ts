@@ -16,7 +16,7 @@ import type { GradingState } from "./request.ts";
 import { snapshotCode } from "./saved-verdict.ts";
 
 /** Returns the reader's code, without the substitute that stands in for an absent layer. */
-function readOwnCode(workspace: WorkspaceFiles): FileContents {
+export function readOwnCode(workspace: WorkspaceFiles): FileContents {
   return Object.fromEntries(
     Object.entries(snapshotCode(workspace)).filter(([file, text]) => text === workspace.text(file)),
   );

@@ -7,10 +7,13 @@ import {
 import { IsolatedWorker } from "#book/isolation/index.ts";
 import type { FailureToRerun } from "#book/runtime/failure-output.ts";
 import type { BrowserWorkerEvent, BrowserWorkerRequest } from "#book/runtime/worker.ts";
-import type { CostRequest } from "#engine/replay/costs/cost-run.ts";
+import type {
+  MeasurementCall,
+  MeasurementName,
+  MeasurementResult,
+} from "#engine/replay/costs/measurements.ts";
 import type { Diagnosis, DiagnosisRequest } from "#engine/replay/diagnosis/request.ts";
 import type { PassingRun, PassingRunRequest } from "#engine/replay/passing-run.ts";
-import type { PartCosts } from "#engine/report/cost-figures.ts";
 import { describeDeath } from "#engine/runner/attempts.ts";
 import { getDefaultLimits, getStallLimitMs } from "#engine/runner/limits.ts";
 import { measureSlowdown } from "#engine/runner/machine-speed.ts";
@@ -181,10 +184,10 @@ export class WorkerClient {
     return (await this.#ask({ type: "find-passing-run", request }, "passing-run"))?.run;
   }
 
-  /** Measures the costs of a part that passes. */
-  async measureCosts(request: CostRequest): Promise<PartCosts> {
-    const answer = await this.#ask({ type: "measure-costs", request }, "costs");
-    return answer?.costs ?? { problem: timeoutMessage };
+  /** Takes a measurement of a part that passes. */
+  async measure<Name extends MeasurementName>(call: MeasurementCall<Name>): Promise<MeasurementResult<Name>> {
+    const answer = await this.#ask({ type: "measure", ...call }, "measured");
+    return (answer?.result ?? { problem: timeoutMessage }) as MeasurementResult<Name>;
   }
 
   /** Records the run that a scenario's replay string names, up to a virtual time. */

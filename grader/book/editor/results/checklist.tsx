@@ -1,5 +1,5 @@
 import { countSteps, hasFullMarks, isStepSkipped } from "#book/client/progress.ts";
-import { readScore } from "#book/client/progress-store.ts";
+import { readProgress, readScore } from "#book/client/progress-store.ts";
 import {
   buildChecklist,
   type ChecklistSection,
@@ -8,6 +8,7 @@ import {
   listSteps,
 } from "#engine/course/rubric.ts";
 import { findNextSection } from "#engine/course/step-hints.ts";
+import { findNextTarget } from "#engine/progress/saved-figures.ts";
 import { applyReport } from "#engine/replay/diagnosis/request.ts";
 import { toHintedFailure } from "#engine/report/part-summary.ts";
 import { explainVerdictPoints, formatOpenSafetyNote } from "#engine/report/score-notes.ts";
@@ -199,6 +200,7 @@ export function CurrentHints(props: WorkbenchModel) {
     ...(saved && !saved.change && { ...saved.lead, isUnranked: undefined }),
     ...(verdict && showsFailure(selection) && toHintedFailure(verdict, test && applyReport(test, report))),
     step: findNextSection(part, locateStep(props).reached),
+    target: findNextTarget(readProgress(), part.part, readScore(part.part)),
   };
   return (
     <Hints

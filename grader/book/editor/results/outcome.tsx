@@ -5,10 +5,12 @@ import { nameVersion } from "#book/client/code-claims.ts";
 import { isFullClone, isLocalServer } from "#book/client/local-api.ts";
 import { getOpenPassage } from "#book/client/paging.ts";
 import { findClosingAnchor } from "#book/client/passages.ts";
+import { readProgress, readScore } from "#book/client/progress-store.ts";
 import { RetryNotice } from "#book/client/retry-notice.tsx";
 import { findStepAnchor } from "#book/client/steps.ts";
 import { startSentence } from "#drawing/start-sentence.ts";
 import { listStepHeadings } from "#engine/course/rubric.ts";
+import { findNextTarget } from "#engine/progress/saved-figures.ts";
 import {
   anyStepNotice,
   countPassedSteps,
@@ -78,7 +80,7 @@ export function Outcome(model: WorkbenchModel) {
           </div>
         )}
       </div>
-      {!isStale && <CostLine {...model} />}
+      <CostLine {...model} />
       {isPartDone && !model.panel && <ExportOffer />}
       <Actions {...model} hasFailure={result?.kind === "failed"} />
     </section>
@@ -225,7 +227,7 @@ function Actions(model: WorkbenchModel & { readonly hasFailure: boolean }) {
     <div class="actions">
       {(model.hasFailure || (pass === "part" && verdict)) &&
         renderOpener("run", labelRunButton(model.selection))}
-      {!pass && renderOpener("hints", "Hint")}
+      {(!pass || hasTargetHints(model)) && renderOpener("hints", "Hint")}
       {isDone && pass === "part" && isFullClone && renderOpener("comparison", "Compare with ours")}
       <p class="remark">
         {grading.kind === "running" && <span class="grading-progress">{formatProgress(grading)} </span>}
@@ -248,6 +250,11 @@ function Actions(model: WorkbenchModel & { readonly hasFailure: boolean }) {
       </button>
     </div>
   );
+}
+
+function hasTargetHints({ pass, selection: { part } }: WorkbenchModel): boolean {
+  const target = findNextTarget(readProgress(), part.part, readScore(part.part));
+  return pass === "part" && part.targetHints?.[target?.number ?? 0] !== undefined;
 }
 
 function labelRunButton({ test, report, isExplaining }: VerdictSelection): string {

@@ -435,7 +435,7 @@ describeBook("the editor never loses work", () => {
 
   test("the storage of a newer release is refused, and stays as it is", async () => {
     const entries = {
-      "/course/#version": "3",
+      "/course/#version": "99",
       "/course/#progress/badges/a": "1",
       [`/course/#work/${slug}/server.ts`]: "new",
     };

@@ -6,16 +6,15 @@ import type { ScenariosModule } from "#engine/runner/worker/chapter-modules.ts";
 import type { Cluster, CostWorkload, Scenario, WorkloadCall } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { NodeId, SimEvent, Simulation } from "#lib/sim";
+import { type CostLoad, getRate, listLoads, nameLoad } from "./cost-load.ts";
 
 /** Postponed work gets at least the shorter time to show, and the longer one unless the cluster is busy with heartbeats or ticks. */
 const settling = { minMs: 1200, maxMs: 60_000, maxEvents: 500 };
-/** A load lasts for a second, in which a rate that is a tenth too high builds up too long a queue, or else for this many requests. */
+/** A load lasts for a second, or else for this many requests. */
 const minRequestCount = 100;
+const sustainedSeconds = 3;
 /** A request that has no reply this long after the load has ended has been dropped. */
 const maxWaitMs = 10_000;
-
-/** The last words of a scenario's name. "slow-1" slows the first replica that doesn't lead, and so does "alone-1". */
-export type CostLoad = "alone" | "failover" | `${"alone" | "slow" | "at"}-${number}`;
 
 /** A submission's chapter, and the name of a workload among that chapter's scenarios. */
 export interface CostRequest {
@@ -39,6 +38,9 @@ export interface RunTimes {
   readonly syncCount: number;
   /** The time from which the cluster was left idle before a lone operation. */
   readonly idleMs: number;
+  /** The times between which requests arrived. */
+  readonly loadMs: readonly [start: number, end: number];
+  readonly nodes: readonly NodeId[];
   /** The nodes, and the clients on the network. */
   readonly machines: readonly NodeId[];
 }
@@ -51,21 +53,24 @@ export function createCostScenario(
   onEnd: (times: RunTimes) => void = () => {},
 ): Scenario<unknown> {
   return {
-    name: `${slug.slice(0, 2)}/${key.replace(/[A-Z]/g, "-$&").toLowerCase()}-${load}`,
+    name: `${slug.slice(0, 2)}/${key.replace(/[A-Z]/g, "-$&").toLowerCase()}-${nameLoad(load)}`,
     faultsMs: 0,
     healMs: 4 * settling.maxMs,
     ...costTimes,
     ...(workload.ignoresSyncs && { syncMs: 0 }),
-    noTakeover: "This run measures costs, and checks no rules.",
+    noTakeover: "This run measures costs, so it has to keep to its own timetable.",
     build: ({ random }) => new CostRun(workload, load, random("arrivals"), onEnd).toCluster(),
   };
 }
 
 /** Returns the scenario with this name, if it is one that measures costs. */
 export function findCostScenario(name: string, slug: string, { workloads = {} }: ScenariosModule) {
-  const load = /(?<=-)(alone|failover|(alone|slow)-[1-9]|at-[1-9]\d{0,3})$/.exec(name)?.[0] as CostLoad;
-  return Object.entries(load ? workloads : {})
-    .map(([key, workload]) => createCostScenario({ slug, workload: key }, workload, load))
+  const digits = /(?<=-)[1-9]\d{0,3}$/.exec(name)?.[0];
+  const loads = listLoads(digits === undefined ? undefined : Number(digits));
+  return Object.entries(workloads)
+    .flatMap(([key, workload]) =>
+      loads.map((load) => createCostScenario({ slug, workload: key }, workload, load)),
+    )
     .find((scenario) => scenario.name === name);
 }
 
@@ -89,6 +94,7 @@ class CostRun {
   #count = 0;
   #syncCount = 0;
   #idleMs = 0;
+  #loadMs: [start: number, end: number] = [0, 0];
   #isDone = false;
 
   constructor(
@@ -105,10 +111,11 @@ class CostRun {
 
   toCluster(): Cluster<unknown> {
     const { clientCount = 0, server, isElection } = this.#workload;
-    const { nodes, applications } = this.#workload.createCluster();
+    const { nodes, applications, invariants = [] } = this.#workload.createCluster();
     const hosts = [...Object.keys(nodes), ...Array.from({ length: clientCount }, (_, i) => `c${i + 1}`)];
     return {
       nodes,
+      invariants,
       applications: { ...Object.fromEntries(hosts.map((id) => [id, { onMessage() {} }])), ...applications },
       script: (sim, event) => {
         this.#sim = sim;
@@ -173,7 +180,7 @@ class CostRun {
     this.#count = 1;
     // The seed decides where the start falls between two heartbeats.
     const startSoon = () => this.#sim.at(this.#sim.now + this.#random.between(50, 99), () => this.#apply());
-    if (!this.#load.startsWith("alone")) return startSoon();
+    if (this.#load.kind !== "alone") return startSoon();
     this.#settle(() => {
       this.#idleMs = this.#sim.now;
       this.#settle(startSoon);
@@ -182,32 +189,40 @@ class CostRun {
 
   #apply(): void {
     this.#syncCount = 0;
-    const [kind, number] = this.#load.split("-");
+    const load = this.#load;
     const followers = this.#workload.replicas?.filter((id) => id !== this.#leader) ?? [];
-    const slowNode = kind !== "at" && followers[Number(number) - 1];
+    const slowNode = "slowed" in load && followers[Number(load.slowed) - 1];
     if (slowNode) this.#sim.slowDown(slowNode, slowLoad.delayMs);
-    if (kind === "failover" && this.#leader) {
+    if (load.kind === "failover" && this.#leader) {
       this.#sim.destroy(this.#leader);
       this.#leader = undefined;
     }
-    if (kind === "slow" || kind === "at")
-      this.#scheduleArrivals(kind === "slow" ? slowLoad.perSecond : Number(number), kind === "at");
+    const perSecond = getRate(load);
+    if (perSecond) this.#scheduleArrivals(perSecond);
     else this.#call();
   }
 
   /** Uniformly random times are a Poisson process with a known count, so the rate is exact. */
-  #scheduleArrivals(perSecond: number, stopsEarly: boolean): void {
+  #scheduleArrivals(perSecond: number): void {
     const sim = this.#sim;
+    const { kind } = this.#load;
     const { handlingMs } = costTimes;
-    this.#count = Math.max(minRequestCount, perSecond);
+    this.#count = Math.max(minRequestCount, perSecond * (kind === "sustained" ? sustainedSeconds : 1));
     const durationMs = Math.round((1000 * this.#count) / perSecond);
     const arrive = () => {
       const [late] = this.#pending.values().drop(Math.floor(this.#count / 100));
-      if (stopsEarly && late && sim.now - late.startMs >= overloadMs) this.#end();
-      if (!this.#isDone) this.#call();
+      if (kind !== "slow" && late && sim.now - late.startMs >= overloadMs) this.#end();
+      if (this.#isDone) return;
+      this.#loadMs[1] = sim.now;
+      this.#call();
     };
-    for (let i = 0; i < this.#count; i++)
-      sim.at(sim.now + this.#random.int(durationMs / handlingMs) * handlingMs, arrive);
+    this.#loadMs = [sim.now, sim.now];
+    const slotCount = durationMs / handlingMs;
+    for (let i = 0; i < this.#count; i++) {
+      const slot =
+        kind === "steady" ? Math.floor((i * slotCount) / this.#count) : this.#random.int(slotCount);
+      sim.at(sim.now + slot * handlingMs, arrive);
+    }
     sim.at(sim.now + durationMs + maxWaitMs, () => this.#end());
   }
 
@@ -233,6 +248,8 @@ class CostRun {
       isOverloaded,
       syncCount: this.#syncCount,
       idleMs: this.#idleMs,
+      loadMs: this.#loadMs,
+      nodes: this.#sim.nodeIds,
       machines: this.#sim.ids,
     });
   }

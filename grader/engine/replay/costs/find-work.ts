@@ -1,7 +1,8 @@
 /* Finds one operation in the trace of a run. */
 import type { MeasuredRun } from "#engine/report/cost-figures.ts";
-import { jsonEquals } from "#lib/sim";
+import { getTypeName, jsonEquals } from "#lib/sim";
 import { listLineRows, type Trace, type TraceRow } from "#lib/trace";
+import { countValues } from "./cost-load.ts";
 import type { RunTimes, TimedOperation } from "./cost-run.ts";
 
 /** No part lets a node hold a message in a batch for longer. */
@@ -11,22 +12,20 @@ const shownRequestCount = 50;
 /** A message that is in flight when a recording ends gets a number of its own, which would shift those after it. */
 const maxFlightMs = 30;
 
-/** Heartbeats differ only in their numbers, such as a term or an index. */
-function describeRow({ kind, actor, peer, payload }: TraceRow): string {
-  return `${kind} ${actor} ${peer} ${JSON.stringify(payload)?.replace(/[\d.-]+/g, "")}`;
-}
+const nameRoute = ({ kind, actor, peer, payload }: TraceRow) =>
+  `${kind} ${actor} ${peer} ${getTypeName(payload)}`;
 
 /**
  * Returns the deliveries between machines and the syncs that a lone operation caused, without the idle cluster's background.
  *
  * Following causes alone would go wrong twice: an operation that restarts a heartbeat's timer would cause every later
- * heartbeat, and work that waits for a periodic tick would have no cause. So an effect counts if the idle cluster had
- * none like it, if its handler's event counts, if it is a node's prompt reply to such an unusual message, or if it
- * is the sync that makes a counted write durable.
+ * heartbeat, and work that waits for a periodic tick would have no cause. So an effect counts if it is unusual, which means
+ * that the idle cluster had none of its type and size between the same nodes. It also counts if its handler's event does, if
+ * it is a node's prompt reply to an unusual message, or if it is the sync that makes a counted write durable.
  */
 export function findWork(trace: Trace, { operations, idleMs, machines }: RunTimes) {
   const { startMs } = operations[0] as TimedOperation;
-  const background = new Set<string>();
+  const maxIdleSizes = new Map<string, number>();
   const work = new Map<number, TraceRow>();
   const replyDueMs = new Map<string, number>();
   const unsynced = new Set<string>();
@@ -42,8 +41,10 @@ export function findWork(trace: Trace, { operations, idleMs, machines }: RunTime
     return isCounted;
   };
   for (const row of trace.rows()) {
-    if (row.ms >= startMs && isWork(row, !background.has(describeRow(row)))) work.set(row.number, row);
-    if (row.ms >= idleMs && row.ms < startMs) background.add(describeRow(row));
+    const size = countValues(row.payload);
+    const isUnusual = size > (maxIdleSizes.get(nameRoute(row)) ?? -1);
+    if (row.ms >= startMs && isWork(row, isUnusual)) work.set(row.number, row);
+    if (row.ms >= idleMs && row.ms < startMs && isUnusual) maxIdleSizes.set(nameRoute(row), size);
   }
   const isRemote = ({ actor, peer = "" }: TraceRow) =>
     actor !== peer && machines.includes(actor) && machines.includes(peer);

@@ -1,64 +1,42 @@
 /* Measures a submission's costs on a part's workload, and sets them beside those of our solution. */
 
-import {
-  type CostFigure,
-  costTimes,
-  limitMs,
-  overloadMs,
-  type PartCosts,
-} from "#engine/report/cost-figures.ts";
+import { type CostFigure, type CostProfile, limitMs, type PartCosts } from "#engine/report/cost-figures.ts";
 import type { ScenariosModule } from "#engine/runner/worker/chapter-modules.ts";
-import { type CostFigureId, type CostWorkload, formatReplay, run, type WorkloadCosts } from "#lib/nemesis";
-import { Trace, type TraceRow } from "#lib/trace";
+import type { CostFigureId, CostWorkload, WorkloadCosts } from "#lib/nemesis";
+import type { TraceRow } from "#lib/trace";
 import { getPercentile } from "#support/percentile.ts";
-import { type CostLoad, type CostRequest, createCostScenario, type RunTimes } from "./cost-run.ts";
+import type { CostRequest, TimedOperation } from "./cost-run.ts";
 import { findWork, locateOperation } from "./find-work.ts";
+import { catchFailedRun, createRunner, type FinishedRun, type LoadRunner } from "./finished-run.ts";
+import { findCriticalPath, profileNodes } from "./profile.ts";
 
 /** A heartbeat can get in a lone operation's way, and election timeouts are random, so these figures are medians. */
 const seeds = { alone: [1, 2, 3, 4, 5], failover: [1, 2, 3, 4, 5, 6, 7, 8, 9] };
 /** The rate doubles from here until it is too high, and then a binary search takes this many steps. */
 const search = { firstPerSecond: 50, stepCount: 3 };
 
-class FailedRun extends Error {}
-
-interface FinishedRun extends RunTimes {
-  readonly replay: string;
-  /** With only one operation, this is its latency. */
-  readonly p99Ms: number;
-  /** Repeats the run up to a time. */
-  record(untilMs?: number): Trace;
-}
+/** A queue counts as growing if the median latency rises by this factor from the second quarter of a run to the last. */
+const maxGrowth = 1.25;
 
 /** A figure with its run, and the rows of that run that it counts, if it is a count. */
 type Reading = readonly [id: CostFigureId, value: number, run: FinishedRun, counted?: readonly TraceRow[]];
 
+/** Returns the first item that has the median value. That favors the seed of the runs under load, and so their leader. */
 function findMedian<Item>(items: readonly Item[], getValue: (item: Item) => number): Item {
-  return items.toSorted((a, b) => getValue(a) - getValue(b))[items.length >> 1] as Item;
+  const median = getPercentile(items.map(getValue), 50);
+  return items.find((item) => getValue(item) === median) as Item;
 }
 
-function createRunner(request: CostRequest, workload: CostWorkload<unknown>, submission: unknown) {
-  return (load: CostLoad, seed = 1): FinishedRun => {
-    let times: RunTimes | undefined;
-    const scenario = createCostScenario(request, workload, load, (result) => {
-      times ??= result;
-    });
-    const replay = formatReplay({ scenario: scenario.name, seed });
-    const { failure } = run(scenario, submission, { seed });
-    if (failure || !times) throw new FailedRun(`The run ${replay} failed. ${failure?.message}`);
-    const latencies = times.operations.map(({ latencyMs }) => latencyMs);
-    const p99Ms = times.isOverloaded
-      ? Math.max(overloadMs, ...latencies)
-      : (getPercentile(latencies, 99) as number);
-    const record = (untilMs = Number.POSITIVE_INFINITY) => {
-      const recorder = new Trace();
-      run(scenario, submission, { seed, recorder, untilMs });
-      return recorder;
-    };
-    return { ...times, replay, p99Ms, record };
-  };
+function isFallingBehind({ operations, p99Ms }: FinishedRun): boolean {
+  const inOrder = operations.toSorted((a, b) => a.startMs - b.startMs);
+  const getLatency = ({ latencyMs }: TimedOperation) => latencyMs;
+  const findQuarterMs = (i: number) =>
+    findMedian(inOrder.slice((i * inOrder.length) / 4, ((i + 1) * inOrder.length) / 4), getLatency).latencyMs;
+  return p99Ms > limitMs || findQuarterMs(3) > maxGrowth * findQuarterMs(1);
 }
 
-function findCapacity(canServe: (perSecond: number) => boolean): number {
+/** Returns the highest rate that is served in time and can be sustained, and the next one that was tried. */
+function findCapacity(canServe: (perSecond: number) => boolean, runLoad: LoadRunner) {
   let low = 0;
   let high = search.firstPerSecond;
   // This ends, because every request keeps its server busy for a moment.
@@ -68,7 +46,33 @@ function findCapacity(canServe: (perSecond: number) => boolean): number {
     if (canServe(middle)) low = middle;
     else high = middle;
   }
-  return low;
+  const step = high - low;
+  // Chance can hide a growing queue for a second, but even intervals can't. They may also be harder on a design than
+  // random ones, and batches take time to reach their size, so only the longer run rules a rate out.
+  const canSustain = (perSecond: number) =>
+    (["steady", "sustained"] as const).some((kind) => !isFallingBehind(runLoad({ kind, perSecond })));
+  while (low > 0 && !(canServe(low) && canSustain(low))) {
+    high = low;
+    low = Math.max(0, low - step);
+  }
+  return { capacity: low, excessRate: high };
+}
+
+function buildProfile(perSecond: number, loaded: FinishedRun, alone: FinishedRun): CostProfile {
+  return { perSecond, nodes: profileNodes(loaded), seed: alone.seed, stages: findCriticalPath(alone) };
+}
+
+/** Repeats the two runs of a profile. With code that tracks its lines, which is slow, the result has their sources. */
+export function repeatProfile(
+  request: CostRequest & Pick<CostProfile, "perSecond" | "seed">,
+  { workloads = {} }: ScenariosModule,
+  submission: unknown,
+) {
+  const { perSecond, seed } = request;
+  const runLoad = createRunner(request, workloads[request.workload] as CostWorkload<unknown>, submission);
+  return catchFailedRun(() =>
+    buildProfile(perSecond, runLoad({ kind: "at", perSecond }), runLoad({ kind: "alone" }, seed)),
+  );
 }
 
 /** Runs a workload under each load. The seeds are fixed, so the result depends only on the submission. */
@@ -77,17 +81,19 @@ export function measureWorkload(request: CostRequest, workload: CostWorkload<unk
   const runLoad = createRunner(request, workload, submission);
   const runsByRate = new Map<number, FinishedRun>();
   const runAt = (perSecond: number) => {
-    if (!runsByRate.has(perSecond)) runsByRate.set(perSecond, runLoad(`at-${perSecond}`));
+    if (!runsByRate.has(perSecond)) runsByRate.set(perSecond, runLoad({ kind: "at", perSecond }));
     return runsByRate.get(perSecond) as FinishedRun;
   };
   const samples = seeds.alone
-    .map((seed) => runLoad("alone", seed))
+    .map((seed) => runLoad({ kind: "alone" }, seed))
     .map((each) => ({ ...each, ...findWork(each.record(), each) }));
-  const alone = findMedian(samples, ({ messages, syncs, p99Ms }) => messages.length + syncs.length + p99Ms);
-  const capacity = findCapacity((perSecond) => runAt(perSecond).p99Ms <= limitMs);
+  const alone = findMedian(samples, ({ p99Ms }) => p99Ms);
+  const { capacity, excessRate } = findCapacity((perSecond) => runAt(perSecond).p99Ms <= limitMs, runLoad);
   const readings: Reading[] = [
-    ["alone.messages", alone.messages.length, alone, alone.messages],
-    ["alone.syncs", alone.syncs.length, alone, alone.syncs],
+    ...(["messages", "syncs"] as const).map((measure): Reading => {
+      const median = findMedian(samples, (sample) => sample[measure].length);
+      return [`alone.${measure}`, median[measure].length, median, median[measure]];
+    }),
     ["alone.latencyMs", alone.p99Ms, alone],
     ["capacity.perSecond", capacity, runAt(capacity || search.firstPerSecond)],
   ];
@@ -100,12 +106,12 @@ export function measureWorkload(request: CostRequest, workload: CostWorkload<unk
     // A design could otherwise save messages only when it is quiet, and avoid the slow replica only when it is busy.
     const slowed = replicas
       .slice(isElection ? 1 : 0)
-      .flatMap((_, i) => [runLoad(`slow-${i + 1}`), runLoad(`alone-${i + 1}`)]);
+      .flatMap((_, i) => (["slow", "alone"] as const).map((kind) => runLoad({ kind, slowed: i + 1 })));
     const slowest = slowed.reduce((a, b) => (b.p99Ms > a.p99Ms ? b : a));
     readings.push(["slow.p99Ms", slowest.p99Ms, slowest]);
   }
   if (isElection) {
-    const failovers = seeds.failover.map((seed) => runLoad("failover", seed));
+    const failovers = seeds.failover.map((seed) => runLoad({ kind: "failover" }, seed));
     const median = findMedian(failovers, ({ p99Ms }) => p99Ms);
     readings.push(["failover.latencyMs", median.p99Ms, median]);
   }
@@ -116,7 +122,8 @@ export function measureWorkload(request: CostRequest, workload: CostWorkload<unk
   const skippedReplica = replicas
     ?.concat(server ?? [])
     .find((id) => !alone.syncs.some(({ actor }) => actor === id));
-  return { values, curve, readings, skippedReplica };
+  const profile = buildProfile(excessRate, runAt(excessRate), alone);
+  return { values, curve, readings, skippedReplica, profile };
 }
 
 /** Returns a submission's figures with ours, and the targets that it reaches. It leaves out syncs if neither design has any. */
@@ -124,17 +131,12 @@ export function measureCosts(request: CostRequest, chapter: ScenariosModule, sub
   const workload = chapter.workloads?.[request.workload];
   const ours = chapter.ourCosts?.[request.workload];
   if (!workload || !ours) return { problem: `This chapter has no workload "${request.workload}".` };
-  try {
-    return compareCosts(workload, measureWorkload(request, workload, submission), ours);
-  } catch (error) {
-    if (error instanceof FailedRun) return { problem: error.message };
-    throw error;
-  }
+  return catchFailedRun(() => compareCosts(workload, measureWorkload(request, workload, submission), ours));
 }
 
 function compareCosts(
   workload: CostWorkload<unknown>,
-  { values, curve, readings, skippedReplica }: ReturnType<typeof measureWorkload>,
+  { values, curve, readings, skippedReplica, profile }: ReturnType<typeof measureWorkload>,
   ours: WorkloadCosts,
 ): PartCosts {
   const { operation, busy, targets = [] } = workload;
@@ -151,14 +153,12 @@ function compareCosts(
     return id === "capacity.perSecond" ? value < limit : value > limit;
   };
   const next = skippedReplica ? 0 : targets.findIndex(({ limits }) => Object.entries(limits).some(isMissed));
-  const { delayMs, handlingMs, syncMs } = costTimes;
-  const sync = hasSyncs ? `, and a sync for ${syncMs} ms` : "";
-  const times = `A message travels for ${delayMs} ms. Handling it keeps a node busy for ${handlingMs} ms${sync}.`;
   return {
     operation,
-    note: [times, workload.note ?? []].flat().join(" "),
+    note: workload.note ?? "",
     busyPerSecond: busy?.perSecond,
     figures,
+    profile,
     curves: { yours: curve, ours: ours.curve },
     targets: targets.map((target, i) => ({ ...target, isReached: next < 0 || i < next })),
     ...(targets.length > 0 && { skippedReplica }),

@@ -23,7 +23,7 @@ export const ourCosts = {
       "alone.messages": 4,
       "alone.syncs": 0,
       "alone.latencyMs": 2.75,
-      "capacity.perSecond": 1400,
+      "capacity.perSecond": 1300,
       "slow.p99Ms": 3,
     },
     curve: [
@@ -34,6 +34,7 @@ export const ourCosts = {
       { perSecond: 400, latencyMs: 4.25 },
       { perSecond: 800, latencyMs: 5 },
       { perSecond: 1200, latencyMs: 12 },
+      { perSecond: 1300, latencyMs: 28 },
       { perSecond: 1400, latencyMs: 81 },
       { perSecond: 1500, latencyMs: 126.5 },
       { perSecond: 1600, latencyMs: 130.75 },

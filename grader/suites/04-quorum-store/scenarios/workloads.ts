@@ -37,9 +37,13 @@ const put: CostWorkload<Exercise, Message> = {
   ...createWorkload(false),
   operation: "Put",
   targets: [
-    { heading: "Target 1: Reserve counters", limits: { "alone.latencyMs": 8.5 } },
-    { heading: "Target 2: Group commit", limits: { "capacity.perSecond": 500 } },
-    { heading: "Target 3: Hedged requests", limits: { "alone.messages": 6, "slow.p99Ms": 20 } },
+    { heading: "Target 1: A faster lone Put", file: "replica.ts", limits: { "alone.latencyMs": 8.5 } },
+    { heading: "Target 2: 500 Puts a second", file: "replica.ts", limits: { "capacity.perSecond": 500 } },
+    {
+      heading: "Target 3: Fewer messages, and a shorter tail",
+      file: "replica.ts",
+      limits: { "alone.messages": 6, "slow.p99Ms": 20 },
+    },
   ],
   createRequest: ({ id }) => ({ type: "Put", id, key: `k${id % 100}`, value: `v${id}` }),
 };

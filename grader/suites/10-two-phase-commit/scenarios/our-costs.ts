@@ -5,7 +5,7 @@ export const ourCosts = {
       "alone.messages": 4,
       "alone.syncs": 2,
       "alone.latencyMs": 4.75,
-      "capacity.perSecond": 225,
+      "capacity.perSecond": 200,
     },
     curve: [
       { perSecond: 0, latencyMs: 4.75 },
@@ -23,7 +23,7 @@ export const ourCosts = {
       "alone.messages": 8,
       "alone.syncs": 1,
       "alone.latencyMs": 5,
-      "capacity.perSecond": 325,
+      "capacity.perSecond": 300,
     },
     curve: [
       { perSecond: 0, latencyMs: 5 },
@@ -41,7 +41,7 @@ export const ourCosts = {
       "alone.messages": 8,
       "alone.syncs": 5,
       "alone.latencyMs": 7,
-      "capacity.perSecond": 225,
+      "capacity.perSecond": 200,
       "busy.syncs": 5,
     },
     curve: [

@@ -91,12 +91,17 @@ export const workloads = {
     }),
     busy: { perSecond: 200, measure: "syncs" },
     targets: [
-      { heading: "Target 1: Group commit", limits: { "capacity.perSecond": 400 } },
       {
-        heading: "Target 2: Hold only what must wait",
+        heading: "Target 1: 400 transfers a second",
+        file: "participant.ts",
+        limits: { "capacity.perSecond": 400 },
+      },
+      {
+        heading: "Target 2: Fast when busy and when quiet",
+        file: "coordinator.ts",
         limits: { "capacity.perSecond": 700, "alone.latencyMs": 7.5 },
       },
-      { heading: "Target 3: Lazy commit records", limits: { "busy.syncs": 3.2 } },
+      { heading: "Target 3: Fewer syncs", file: "participant.ts", limits: { "busy.syncs": 3.2 } },
     ],
   },
 } satisfies { [key: string]: CostWorkload<Exercise, Message> };

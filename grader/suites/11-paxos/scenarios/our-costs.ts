@@ -5,7 +5,7 @@ export const ourCosts = {
       "alone.messages": 2,
       "alone.syncs": 1,
       "alone.latencyMs": 4.25,
-      "capacity.perSecond": 450,
+      "capacity.perSecond": 400,
     },
     curve: [
       { perSecond: 0, latencyMs: 4.25 },

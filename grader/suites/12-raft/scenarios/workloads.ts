@@ -24,9 +24,21 @@ export const workloads = {
     ...commit,
     busy: { perSecond: 2400, measure: "p99Ms" },
     targets: [
-      { heading: "Target 1: Send before syncing", limits: { "alone.latencyMs": 6 } },
-      { heading: "Target 2: Group commit", limits: { "capacity.perSecond": 800 } },
-      { heading: "Target 3: Commit before syncing", limits: { "busy.p99Ms": 20 } },
+      {
+        heading: "Target 1: A faster lone command",
+        file: "replication.ts",
+        limits: { "alone.latencyMs": 6 },
+      },
+      {
+        heading: "Target 2: 800 commands a second",
+        file: "replication.ts",
+        limits: { "capacity.perSecond": 800 },
+      },
+      {
+        heading: "Target 3: A short tail under heavy load",
+        file: "replication.ts",
+        limits: { "busy.p99Ms": 20 },
+      },
     ],
   },
 } satisfies { [key: string]: CostWorkload<Exercise, RaftMessage> };
