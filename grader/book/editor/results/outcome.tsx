@@ -12,10 +12,10 @@ import { startSentence } from "#drawing/start-sentence.ts";
 import { listStepHeadings } from "#engine/course/rubric.ts";
 import { findNextTarget } from "#engine/progress/saved-figures.ts";
 import {
-  anyStepNotice,
   countPassedSteps,
   findLinkedStep,
   formatStepChange,
+  formatStepNotice,
   formatStepRange,
 } from "#engine/report/step-progress.ts";
 import { formatLayerFaults, formatLayerNotices, formatReplacements } from "#engine/runner/layer-findings.ts";
@@ -290,7 +290,7 @@ function Remark({ selection, grading, stepsBefore, recheck }: WorkbenchModel) {
     return (
       <>
         {recheck ?? "Every step passes."}{" "}
-        {linked ? renderLink(`Step ${linked} teaches this rule.`) : anyStepNotice}
+        {linked ? renderLink(`Step ${linked} teaches this rule.`) : formatStepNotice(verdict)}
       </>
     );
   const before = stepsBefore[part.part] ?? passed;
