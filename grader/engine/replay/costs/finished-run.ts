@@ -59,9 +59,11 @@ export function createRunner(
     const p99Ms = times.isOverloaded
       ? Math.max(overloadMs, ...latencies)
       : (getPercentile(latencies, 99) as number);
+    // The run has passed its checks, which are slow.
+    const unchecked: Scenario<unknown> = { ...scenario, build: (context) => ({ ...scenario.build(context), invariants: [] }) };
     const record = (untilMs = Number.POSITIVE_INFINITY) => {
       const recorder = new Trace();
-      run(scenario, submission, { seed, recorder, untilMs });
+      run(unchecked, submission, { seed, recorder, untilMs });
       return recorder;
     };
     return { ...times, scenario, seed, replay, p99Ms, record };

@@ -1,6 +1,8 @@
 /* The workloads whose costs a passing part shows. */
 import type { CostWorkload } from "#lib/nemesis";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
+import { checkQuorumClaims } from "./claims.ts";
+import { ReplyMonitor } from "./reply-monitor.ts";
 
 const config: ReplicaConfig = {
   replicas: ["n1", "n2", "n3"],
@@ -25,7 +27,11 @@ function createWorkload(
     note: "N is 3, W and R are 2, and the coordinator is a replica.",
     server: "n1",
     replicas: ["n2", "n3"],
-    createCluster: () => ({ nodes: { n1: createReplica, n2: createReplica, n3: createReplica } }),
+    createCluster: () => ({
+      nodes: { n1: createReplica, n2: createReplica, n3: createReplica },
+      // A Get has no targets to guard.
+      invariants: readRepair ? [] : [checkQuorumClaims(config), new ReplyMonitor(config)],
+    }),
     readReply(reply, { id }) {
       if ((reply.type !== "WriteReply" && reply.type !== "ReadReply") || reply.id !== id) return undefined;
       return reply.outcome === "ok" ? "ok" : "fail";

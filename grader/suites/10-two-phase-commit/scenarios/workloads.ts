@@ -1,8 +1,10 @@
 /* The workloads whose costs a passing part shows. */
 import type { Cluster, CostWorkload } from "#lib/nemesis";
-import { app, type Context, type Node, type NodeId } from "#lib/sim";
+import { app, type Context, type Invariant, type Node, type NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/10-two-phase-commit";
 import { initialBalance, timeouts } from "./bank.ts";
+import { checkCommitClaims } from "./claims.ts";
+import { DecisionMonitor } from "./decision-monitor.ts";
 import type { Message } from "./invariants.ts";
 
 /** A transfer reuses an account only long after its last one has finished, so none meets a lock. */
@@ -48,11 +50,12 @@ const forgetfulParticipant: Node<Message> = {
 function createWorkload(
   operation: string,
   nodes: Cluster<Exercise>["nodes"],
+  createInvariants = (): Invariant[] => [],
 ): CostWorkload<Exercise, Message> {
   return {
     operation,
     server: "c",
-    createCluster: () => ({ nodes }),
+    createCluster: () => ({ nodes, invariants: createInvariants() }),
     createRequest({ id }) {
       const requestId = `t${id}`;
       const add = (prefix: string, amount: number) => [
@@ -88,7 +91,7 @@ export const workloads = {
       c: createCoordinator,
       p1: createParticipant("a"),
       p2: createParticipant("b"),
-    }),
+    }, () => [checkCommitClaims(["c", "p1", "p2"]), new DecisionMonitor()]),
     busy: { perSecond: 200, measure: "syncs" },
     targets: [
       {

@@ -2,6 +2,7 @@
 import type { CostWorkload } from "#lib/nemesis";
 import type { Exercise, RaftMessage } from "#protocol/12-raft";
 import { config, numberedIds } from "./config.ts";
+import { createLoadInvariants } from "./load-invariants.ts";
 
 const members = numberedIds(3);
 
@@ -22,6 +23,7 @@ export const workloads = {
   replicate: { ...commit, ignoresSyncs: true, note: "Syncs are free until 12.3." },
   commit: {
     ...commit,
+    createCluster: () => ({ ...commit.createCluster(), invariants: createLoadInvariants(members) }),
     busy: { perSecond: 2400, measure: "p99Ms" },
     targets: [
       {
