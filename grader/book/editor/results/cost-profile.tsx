@@ -98,7 +98,7 @@ export function ProfileBars({ code, request, profile, workspace, goTo }: Profile
       <Bar
         activities={stages}
         totalMs={latencyMs}
-        describe={(stage) => `${labelStage(stage)} ${stage.ms} ms`}
+        describe={(stage) => `${labelStage(stage)}: ${stage.ms} ms`}
         findOpener={findOpener}
       />
     </div>

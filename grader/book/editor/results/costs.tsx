@@ -111,7 +111,7 @@ export function CostPanel(model: WorkbenchModel) {
   const isWaiting = grading.kind === "running" || (costs && !costs.problem);
   if (!costs?.measured)
     return (
-      <p>{isWaiting ? "Measuring…" : "The chart needs code that has passed this part. Grade it first."}</p>
+      <p>{isWaiting ? "Measuring…" : "The code in the editor hasn't passed this part, so it has no figures. Grade it first."}</p>
     );
   const { measured, previous, isOutdated } = costs;
   const { delayMs, handlingMs, syncMs } = costTimes;
