@@ -157,9 +157,10 @@ function layOut({ lines: shown, count, idleCount }: SelectedLines): string[] {
   // Align the notes in one column. Lines without a note may extend past it.
   const what = getColumnWidth(shown.filter((line) => line.note).map((line) => line.what));
   const numberWidth = Math.max(3, String(shown.at(-1)?.number ?? 0).length);
+  const msWidth = shown.reduce((max, { ms }) => Math.max(max, String(ms).length), 5);
   const text = shown.map((line) => {
     const number = String(line.number).padStart(numberWidth);
-    const row = `${number}  ${String(line.ms).padStart(5)} ms  ${line.who.padEnd(who)}  ${line.what.padEnd(what)}  ${line.note}`;
+    const row = `${number}  ${String(line.ms).padStart(msWidth)} ms  ${line.who.padEnd(who)}  ${line.what.padEnd(what)}  ${line.note}`;
     return row.trimEnd();
   });
   const reason = omittedCount === idleCount ? ": application timers that had no effect" : "";
