@@ -26,6 +26,19 @@ export interface CostTarget {
   readonly limits: WorkloadCosts["values"];
 }
 
+/**
+ * What is left once the targets are reached: the capacity under a harder load. There a message also costs by its size, and
+ * the replicas that don't lead fail and come back in turn.
+ */
+export interface OpenProblem<Impl, Message> extends Pick<CostTarget, "heading" | "file"> {
+  /** The capacity of the best alternative solution. */
+  readonly bestPerSecond: number;
+  /** What differs from the workload of the targets. */
+  readonly changes: Partial<
+    Pick<CostWorkload<Impl, Message>, "createCluster" | "createRequest" | "readReply">
+  >;
+}
+
 /** One operation that a client asks for. Thousands may be in flight. */
 export interface WorkloadCall {
   /** It counts from 1. The first operation prepares the cluster, and isn't measured. */
@@ -69,6 +82,7 @@ export interface CostWorkload<Impl, Message = unknown> {
   /** A further figure that a target needs, and the rate at which to measure it. */
   readonly busy?: { readonly perSecond: number; readonly measure: "syncs" | "p99Ms" };
   readonly targets?: readonly CostTarget[];
+  readonly openProblem?: OpenProblem<Impl, Message>;
   /** Creates the nodes, any applications that stand in for their peers, and the checks that every measured run must pass. */
   createCluster(): Pick<Cluster<Impl>, "nodes" | "applications" | "invariants">;
   createRequest(call: WorkloadCall): Message;

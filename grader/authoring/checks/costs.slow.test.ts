@@ -7,11 +7,13 @@ import { listCoreChapters, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 import { runMeasurement } from "#engine/replay/costs/run-measurement.ts";
 import { getFigureId, type MeasuredCosts } from "#engine/report/cost-figures.ts";
+import { describeBottleneck, labelStage } from "#engine/report/cost-table.ts";
 import { formatCosts } from "#engine/report/cost-text.ts";
 import { Grader } from "#engine/runner/grader.ts";
 import { readStepCode } from "#engine/variants/step-code.ts";
 import { buildStepOverlay } from "#engine/variants/step-patches.ts";
 import { buildVariantOverlay, listVariants } from "#engine/variants/variants.ts";
+import { formatNumber } from "#lib/text";
 import { createTestFolder } from "#support/test-folder.ts";
 
 const rubrics = await Promise.all(
@@ -25,7 +27,7 @@ beforeAll(async () => {
 afterAll(() => grader.close());
 
 async function measure(slug: string, workload: string, overlay: readonly string[]): Promise<MeasuredCosts> {
-  const costs = await runMeasurement(grader, { slug, workload }, { overlay });
+  const costs = await runMeasurement(grader, { name: "costs", request: { slug, workload } }, { overlay });
   return "problem" in costs ? expect.fail(costs.problem) : costs;
 }
 
@@ -43,15 +45,18 @@ const tuned = {
 const measureVariant = (slug: keyof typeof tuned, name: string) =>
   measure(slug, tuned[slug], buildVariantOverlay(projectRoot, slug, name));
 
-/** Measures a variant of chapter 04 with one more change to its replica. */
-function measureEdited(name: string, before: string | RegExp, after: string): Promise<MeasuredCosts> {
+/** Returns the overlay of a variant of chapter 04 with one more change to its replica. */
+function editVariant(name: string, before: string | RegExp, after: string): string[] {
   const overlay = buildVariantOverlay(projectRoot, "04-quorum-store", name);
   const text = readFileSync(join(overlay[0]!, "replica.ts"), "utf8");
   expect(text).toMatch(before);
   const folder = createTestFolder();
   writeFileSync(join(folder, "replica.ts"), text.replace(before, after));
-  return measure("04-quorum-store", "put", [folder, ...overlay]);
+  return [folder, ...overlay];
 }
+
+const measureEdited = (...edit: Parameters<typeof editVariant>) =>
+  measure("04-quorum-store", "put", editVariant(...edit));
 
 // `busyMs` is what the busiest node spends on one operation, at 0.25 ms for a message and 2 ms for a sync.
 test.for([
@@ -75,7 +80,13 @@ test.for([
     expect(countReached(costs)).toBe(0);
     expect(formatCosts(slug, costs).filter((line) => line.length > 80)).toEqual([]);
     const text = readFileSync(join(projectRoot, "chapters", `${slug}.md`), "utf8");
-    for (const { heading } of costs.targets) expect(text).toContain(`# ${heading}\n`);
+    for (const { heading, file } of costs.targets)
+      expect(text.split(`# ${heading}\n`)[1]?.split("<details>")[0]).toContain(file);
+    const { targetHints = {} } = rubrics
+      .find(({ chapter }) => chapter === slug)!
+      .parts.find(({ workload }) => workload === tuned[slug])!;
+    expect(Object.keys(targetHints)).toEqual(["1", "2", "3"]);
+    expect(costs.openProblem).toBeUndefined();
   },
 );
 
@@ -92,6 +103,87 @@ test.for([
 ] as const)("%s/right/%s reaches target %i, and no further", async ([slug, name, count], { skip }) => {
   skip(count < 3 && inject("tier") !== "full");
   expect(countReached(await measureVariant(slug, name))).toBe(count);
+});
+
+/** Returns the time that a node spends on each request, by activity, if a message takes 0.25 ms and a sync 2 ms. */
+const onPaper = (syncs: number, messages: { [type: string]: number }) => ({
+  ...(syncs > 0 && { sync: 2 * syncs }),
+  ...Object.fromEntries(Object.entries(messages).map(([type, count]) => [type, 0.25 * count])),
+});
+const quorumMessages = { Put: 1, ReplicaReadReply: 2, ReplicaWriteAck: 2 };
+const commitMessages = { Submit: 1, Vote: 2, Ack: 2 };
+
+// A design that batches fills any spare time with syncs, so the paper gives only its messages.
+test.for([
+  ["04-quorum-store", undefined, onPaper(2, quorumMessages)],
+  ["04-quorum-store", "reserved-counters", onPaper(1, quorumMessages)],
+  ["04-quorum-store", "shared-syncs", onPaper(0, quorumMessages)],
+  // It gets one reply to a read, or two once it hedges, which it does more and more as its queue grows.
+  ["04-quorum-store", "hedged-reads", onPaper(0, { ...quorumMessages, ReplicaReadReply: 1.5 })],
+  ["10-two-phase-commit", undefined, onPaper(2, { Prepare: 1, Commit: 1 })],
+  ["10-two-phase-commit", "held-messages", onPaper(0, commitMessages)],
+  ["10-two-phase-commit", "prepares-never-wait", onPaper(0, commitMessages)],
+  ["10-two-phase-commit", "lazy-commit-record", onPaper(0, commitMessages)],
+  // Our leader also sends a request after each reply, which adds half as many replies again.
+  ["12-raft", undefined, onPaper(1, { Propose: 1, AppendEntriesReply: 3 })],
+  ["12-raft", "sends-before-syncing", onPaper(1, { Propose: 1, AppendEntriesReply: 3 })],
+  ["12-raft", "batched-proposals", onPaper(0, { Propose: 1 })],
+  ["12-raft", "commits-before-its-sync", onPaper(0, { Propose: 1 })],
+] as const)(
+  "%s %s: the profile agrees with a calculation on paper",
+  async ([slug, name, paper], { skip }) => {
+    skip(
+      name !== undefined &&
+        !["shared-syncs", "batched-proposals"].includes(name) &&
+        inject("tier") !== "full",
+    );
+    const costs = await (name
+      ? measureVariant(slug, name)
+      : measure(slug, tuned[slug], [solutionPath(projectRoot, slug)]));
+    const { perSecond, nodes, stages } = costs.profile;
+    const { activities } = nodes[0]!;
+    for (const [label, ms] of Object.entries(paper)) {
+      const found = activities.find(({ kind, name }) => (kind === "sync" ? kind : name) === label)!;
+      expect(Math.abs(found.ms / (ms * perSecond) - 1), label).toBeLessThanOrEqual(0.2);
+    }
+    expect(stages.reduce((sum, { ms }) => sum + ms, 0)).toBe(readValues(costs)["alone.latencyMs"]);
+  },
+);
+
+test("a lone request's stages name each message, timer and sync that it waits for", async () => {
+  const { profile } = await measureVariant("10-two-phase-commit", "held-messages");
+  expect(profile.stages.map((stage) => `${labelStage(stage)} ${stage.ms}`).join(", ")).toBe(
+    "Submit 0.25, Prepare 1.25, timer at p2 2, sync at p2 2, Vote 1.5, timer at c 2, sync at c 2",
+  );
+  expect(describeBottleneck(profile)).toContain("waiting for something else");
+});
+
+test("a rate that needs more than all of a node's time is no capacity", async () => {
+  const costs = await measure("01-first-node", "add", [solutionPath(projectRoot, "01-first-node")]);
+  // One second at 450 stays within the limit, although a request takes 2.25 ms.
+  expect(costs.curves.yours.find(({ perSecond }) => perSecond === 450)!.latencyMs).toBeLessThan(100);
+  expect(readValues(costs)["capacity.perSecond"]).toBe(400);
+});
+
+const measureOpen = (slug: keyof typeof tuned, overlay: readonly string[]) =>
+  runMeasurement(grader, { name: "openProblem", request: { slug, workload: tuned[slug] } }, { overlay });
+
+test.for([
+  ["04-quorum-store", "hedged-reads", "shared-phases"],
+  ["12-raft", "commits-before-its-sync", "probing-heartbeats"],
+] as const)("%s: the open problem's text has the figures of %s and %s", async ([slug, ...names]) => {
+  const [three = 0, best = 0] = await Array.fromAsync(names, async (name) => {
+    const result = await measureOpen(slug, buildVariantOverlay(projectRoot, slug, name));
+    return "problem" in result ? expect.fail(result.problem) : result.perSecond;
+  });
+  const { openProblem } = await measureVariant(slug, names[1]);
+  expect(openProblem?.bestPerSecond).toBe(best);
+  expect(three / best).toBeLessThan(2 / 3);
+  const text = readFileSync(join(projectRoot, "chapters", `${slug}.md`), "utf8");
+  expect(text).toContain(`# ${openProblem?.heading}\n`);
+  expect(text).toContain(
+    `serves ${formatNumber(three)} a second, and the best that we have written serves ${formatNumber(best)}.`,
+  );
 });
 
 const sendRow = 'if (row && !ackedBy.has(to)) this.#send(ctx, to, { type: "ReplicaWrite", ...row });';
@@ -167,7 +259,49 @@ test.for([
   expect(countReached(await measureEdited(name, before, after))).toBe(count);
 });
 
-function expectPlausible({ figures }: MeasuredCosts): void {
+test("a store that acknowledges a full batch before its sync gets that run instead of figures", async () => {
+  const overlay = editVariant(
+    "shared-syncs",
+    "if (this.#held) this.#held.push",
+    "if (this.#held && this.#held.length < 8) this.#held.push",
+  );
+  const costs = await runMeasurement(
+    grader,
+    { name: "costs", request: { slug: "04-quorum-store", workload: "put" } },
+    { overlay },
+  );
+  expect(formatCosts("04-quorum-store", costs).join(" ").replace(/\s+/g, " ")).toMatch(
+    /doesn't count.*Lost write.*npm run replay 04\/put-at-\d+:1$/,
+  );
+});
+
+test.for([
+  [
+    "leaves a replica out",
+    sendRow,
+    `if (to !== "n3" || this.#operations.size < 50) ${sendRow}`,
+    "sent n3 neither that row",
+  ],
+  [
+    "trusts its own rows",
+    "this.#members, this.#config.r)",
+    "this.#members, this.#operations.size < 50 ? this.#config.r : 1)",
+    "no other replica had responded",
+  ],
+] as const)(
+  "in the open problem, a store that %s when it is busy has no figure",
+  async ([, before, after, text]) => {
+    const result = await measureOpen("04-quorum-store", editVariant("shared-phases", before, after));
+    expect(result).toMatchObject({ problem: expect.stringContaining(text), violation: expect.anything() });
+  },
+);
+
+function expectPlausible(costs: MeasuredCosts): void {
+  const { figures, profile } = costs;
+  expect(profile.stages.reduce((sum, { ms }) => sum + ms, 0)).toBeCloseTo(
+    readValues(costs)["alone.latencyMs"]!,
+  );
+  for (const { busyMs } of profile.nodes) expect(busyMs).toBeLessThan(1001);
   for (const { load, measure, yours, ours } of figures) {
     // A design may wait for a retry or a heartbeat, and may not batch where ours does.
     if (load === "alone")
@@ -212,7 +346,11 @@ test.for([
   const folder = createTestFolder();
   writeFileSync(join(folder, "server.ts"), `export class Server { onMessage() { ${body} } }`);
   const overlay = [folder, solutionPath(projectRoot, "01-first-node")];
-  const costs = await runMeasurement(grader, { slug: "01-first-node", workload: "add" }, { overlay });
+  const costs = await runMeasurement(
+    grader,
+    { name: "costs", request: { slug: "01-first-node", workload: "add" } },
+    { overlay },
+  );
   expect(formatCosts("01-first-node", costs).join(" ").replace(/\s+/g, " ")).toMatch(
     new RegExp(`The pass stands.*${text}`),
   );

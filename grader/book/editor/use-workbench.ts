@@ -62,7 +62,7 @@ export function useWorkbench(props: WorkbenchProps) {
 
   const costs = useCosts(workspace, grading, selection, panel === "costs", isOutdated);
   // A run is of one version of the code, while the chart follows each grading.
-  useLayoutEffect(() => void (panel === "cost-run" && showPanel("costs")), [costs?.measured]);
+  useLayoutEffect(() => void (panel === "cost-run" && showPanel("costs")), [costs?.code]);
 
   const submit = (wholeChapter: boolean) => {
     if (wholeChapter) showPanel("tests");

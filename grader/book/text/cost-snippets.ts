@@ -16,7 +16,7 @@ export async function renderCostSnippet(
   const grader = await getGrader();
   const { workload = "" } = findPart(await loadRubric(grader.root, slug), part);
   const overlay = resolveWorkAttribute(slug, attributes.get("work"));
-  const costs = await runMeasurement(grader, { slug, workload }, { overlay });
+  const costs = await runMeasurement(grader, { name: "costs", request: { slug, workload } }, { overlay });
   if ("problem" in costs) throw new UsageError(`costs=${part}: ${costs.problem}`);
   return formatCostRows(costs);
 }

@@ -5,8 +5,13 @@ import { listPartFiles } from "#engine/course/rubric.ts";
 import { readLearnerCode } from "#engine/progress/learner-progress.ts";
 import { updateProgress } from "#engine/progress/progress-file.ts";
 import { runMeasurement } from "#engine/replay/costs/run-measurement.ts";
-import { type PartCosts, toSavedFigures } from "#engine/report/cost-figures.ts";
-import { formatCosts } from "#engine/report/cost-text.ts";
+import {
+  addOpenResult,
+  type MeasuredCosts,
+  type PartCosts,
+  toSavedFigures,
+} from "#engine/report/cost-figures.ts";
+import { formatCosts, formatOpenProblem } from "#engine/report/cost-text.ts";
 import type { Grader } from "#engine/runner/grader.ts";
 import { hasCosts } from "#engine/runner/has-costs.ts";
 import { listReplacedLayers } from "#engine/runner/layer-findings.ts";
@@ -15,14 +20,15 @@ import type { ChapterVerdict, PartVerdict } from "#engine/runner/score.ts";
 import { print, setStatus } from "./output.ts";
 import type { GradeRequest } from "./request.ts";
 
-/** Returns a part's costs and their text, if it has any. */
+/** Returns a part's costs, if it has any. Their text goes to `show` as it becomes known, since the open problem takes longer. */
 export async function measurePart(
   grader: Grader,
   { root, against, trust, code, memory = "none" }: GradeRequest,
   slug: string,
   part: PartVerdict,
   signal: AbortSignal | undefined,
-) {
+  show: (lines: readonly string[]) => void,
+): Promise<PartCosts | undefined> {
   const { workload } = part.rubric;
   if (workload === undefined || !hasCosts(part)) return undefined;
   // After a save, the figures wouldn't be those of the code that passed.
@@ -31,14 +37,30 @@ export async function measurePart(
   const cache = memory === "none" ? undefined : new ResultCache(root, memory === "fresh");
   const replacedLayers = listReplacedLayers(part);
   const overlay = resolveOverlay(root, slug, against);
-  const costs = await runMeasurement(grader, { slug, workload }, { overlay, replacedLayers, cache, signal });
-  // A save during the measurement may have been compiled instead.
-  if (graded && graded.textHash === readLearnerCode(root, slug).textHash && !("problem" in costs)) {
+  const options = { overlay, replacedLayers, cache, signal };
+  const record = async (measured: MeasuredCosts) => {
+    // A save during the measurement may have been compiled instead.
+    if (!graded || graded.textHash !== readLearnerCode(root, slug).textHash) return;
     const { part: id } = part.rubric;
     const { fingerprint } = fingerprintPart(graded, id, listPartFiles(part.rubric));
-    await updateProgress(root, { type: "measured", part: id, fingerprint, figures: toSavedFigures(costs) });
-  }
-  return { costs, lines: ["", ...formatCosts(slug, costs, { replacedLayers, against, trust })] };
+    await updateProgress(root, {
+      type: "measured",
+      part: id,
+      fingerprint,
+      figures: toSavedFigures(measured),
+    });
+  };
+  const request = { slug, workload };
+  const measuredCode = { replacedLayers, against, trust };
+  const costs = await runMeasurement(grader, { name: "costs", request }, options);
+  show(["", ...formatCosts(slug, costs, measuredCode)]);
+  if ("problem" in costs) return costs;
+  await record(costs);
+  if (!costs.openProblem) return costs;
+  const whole = addOpenResult(costs, await runMeasurement(grader, { name: "openProblem", request }, options));
+  show(formatOpenProblem(slug, whole, measuredCode));
+  await record(whole);
+  return whole;
 }
 
 /** Measuring is announced only if it takes longer than this. */
@@ -89,9 +111,15 @@ export async function reportCosts(
   const measureAll = async (stop: AbortSignal) => {
     for (const { rubric, parts } of verdicts) {
       for (const part of parts) {
-        const measured = await measurePart(grader, request, rubric.chapter, part, stop);
-        if (measured) costsByPart.set(part.rubric.part, measured.costs);
-        if (measured && isSinglePart) print(measured.lines);
+        const costs = await measurePart(
+          grader,
+          request,
+          rubric.chapter,
+          part,
+          stop,
+          isSinglePart ? print : () => {},
+        );
+        if (costs) costsByPart.set(part.rubric.part, costs);
       }
     }
   };

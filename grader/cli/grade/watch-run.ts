@@ -82,8 +82,10 @@ export class WatchRun {
     if (current) {
       this.#show([], hasCosts(current) ? "measuring costs" : "grading the other parts");
       const { chapter } = this.#rubric;
-      const measured = await measurePart(this.#grader, this.#request, chapter, current, this.#options.signal);
-      this.#costLines = measured?.lines ?? [];
+      await measurePart(this.#grader, this.#request, chapter, current, this.#options.signal, (lines) => {
+        this.#costLines.push(...lines);
+        if (isTerminal()) this.#show([], "measuring costs");
+      });
       if (hasCosts(current)) this.#show([], "grading the other parts");
     }
     await this.#grade(parts, {});

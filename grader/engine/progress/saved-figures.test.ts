@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
+import type { PartRubric } from "../course/rubric.ts";
 import { applyEvents, type LearnerEvent } from "./events.ts";
+import { listSavedHints } from "./part-state.ts";
 import { parseProgress } from "./record.ts";
 import { findFigures, findPreviousFigures } from "./saved-figures.ts";
 
@@ -31,4 +33,33 @@ test("the design before is the part's last one that had other figures", () => {
   );
   expect(findPreviousFigures(progress, "12.3", toValues(900))?.values).toEqual(toValues(300));
   expect(findPreviousFigures(progress, "12.2", toValues(50))).toBeUndefined();
+});
+
+test("code that passes gets the hints of its next target, and keeps the revealed ones when an edit breaks it", () => {
+  const hints = { idea: "I", trap: "T", recipe: "R" };
+  const rubric: PartRubric = {
+    part: "12.3",
+    title: "",
+    points: 1,
+    file: "a.ts",
+    tests: [],
+    targetHints: { 1: hints, 2: hints },
+  };
+  const grade = (status: "passed" | "failed", fingerprint: number): LearnerEvent => ({
+    type: "graded",
+    timeMs: fingerprint,
+    summaries: [{ part: "12.3", status, ...toResult(fingerprint) }],
+  });
+  const listLabels = (...events: LearnerEvent[]) =>
+    listSavedHints(play(...events), rubric).map(({ label }) => label);
+  expect(listLabels(grade("passed", 1))).toEqual(
+    ["idea", "trap", "recipe"].map((name) => `The ${name} for target 1`),
+  );
+  const tuned: LearnerEvent[] = [
+    grade("passed", 1),
+    { type: "measured", part: "12.3", fingerprint: 1, figures: { values: {}, curve: [], reachedCount: 1 } },
+    { type: "hint-revealed", id: "12.3", key: "target 2 idea" },
+  ];
+  expect(listLabels(...tuned)[0]).toBe("The idea for target 2");
+  expect(listLabels(...tuned, grade("failed", 2))).toEqual(["The idea for target 2", "Our code"]);
 });

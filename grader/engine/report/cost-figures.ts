@@ -8,6 +8,15 @@ export const costTimes = { delayMs: 1, syncMs: 2, handlingMs: 0.25 };
 /** Messages take this much longer to reach a slow replica. The rate is low, so that queues add little. */
 export const slowLoad = { delayMs: 20, perSecond: 50 };
 
+/** In an open problem, each `bytesPerStep` of a message take another `stepMs` to handle, and a replica fails at each interval. */
+export const openLoad = {
+  bytesPerStep: 250,
+  stepMs: 0.0625,
+  firstOutageMs: 100,
+  outageIntervalMs: 500,
+  downMs: 200,
+};
+
 /** At the capacity, 99% of requests finish within this time. */
 export const limitMs = 100;
 
@@ -62,6 +71,9 @@ export interface CostProfile {
   readonly stages: readonly TimedActivity[];
 }
 
+/** The capacity under an open problem's load, and where the time goes there. */
+export type OpenResult = { readonly perSecond: number; readonly profile: CostProfile } | CostProblem;
+
 /** The costs of a part that passes. */
 export interface MeasuredCosts {
   /** A phrase that can follow "each". */
@@ -73,6 +85,11 @@ export interface MeasuredCosts {
   readonly profile: CostProfile;
   readonly curves: { readonly [whose in "yours" | "ours"]: WorkloadCosts["curve"] };
   readonly targets: readonly (CostTarget & { readonly isReached: boolean })[];
+  /** It is present once every target is reached. Its `result` is measured separately, since that takes longer. */
+  readonly openProblem?: Pick<CostTarget, "heading" | "file"> & {
+    readonly bestPerSecond: number;
+    readonly result?: OpenResult;
+  };
   /** A replica that never synced the lone operation. Leaving work undone reaches no target. */
   readonly skippedReplica?: string | undefined;
 }
@@ -87,10 +104,23 @@ export interface CostProblem {
 /** A part's costs, or the reason why it has none. Neither affects its points. */
 export type PartCosts = MeasuredCosts | CostProblem;
 
+/** The name under which the record of progress keeps an open problem's figure. */
+export const openFigureId = "open.perSecond";
+
+/** Adds the result of the open problem to some costs. */
+export function addOpenResult(costs: MeasuredCosts, result: OpenResult | undefined): MeasuredCosts {
+  return costs.openProblem && result ? { ...costs, openProblem: { ...costs.openProblem, result } } : costs;
+}
+
 /** Returns what the record of progress keeps of a measurement. */
-export function toSavedFigures({ figures, curves, targets }: MeasuredCosts) {
+export function toSavedFigures({ figures, curves, targets, openProblem }: MeasuredCosts) {
+  const values: { [id: string]: number } = Object.fromEntries(
+    figures.map((figure) => [getFigureId(figure), figure.yours]),
+  );
+  if (openProblem?.result && "perSecond" in openProblem.result)
+    values[openFigureId] = openProblem.result.perSecond;
   return {
-    values: Object.fromEntries(figures.map((figure) => [getFigureId(figure), figure.yours])),
+    values,
     curve: curves.yours,
     ...(targets.length > 0 && { reachedCount: targets.filter(({ isReached }) => isReached).length }),
   };

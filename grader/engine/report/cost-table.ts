@@ -8,6 +8,7 @@ import {
   getFigureId,
   limitMs,
   type MeasuredCosts,
+  openFigureId,
   overloadMs,
   type TimedActivity,
 } from "./cost-figures.ts";
@@ -18,8 +19,15 @@ const minBottleneckMs = 800;
 /** Says why a part that passes has no figures. */
 export function describeCostProblem({ problem, violation }: CostProblem): string {
   return violation
-    ? `The points stand, but no figure or target counts, because the code broke a guarantee while it was measured. ${problem}`
+    ? `The points stand, but this measurement doesn't count, because the code broke a rule during it. ${problem}`
     : `The pass stands, but its costs couldn't be measured. ${problem}`;
+}
+
+const formatRate = (perSecond: number) => formatFigure("capacity.perSecond", perSecond);
+
+/** Sets an open problem's figure beside our best. */
+export function describeOpenResult(perSecond: number, bestPerSecond: number): string {
+  return `Your capacity is ${formatRate(perSecond)}, and our best is ${formatRate(bestPerSecond)}.`;
 }
 
 /** Formats a time in every second as a share of it. */
@@ -40,7 +48,7 @@ export const labelStage = ({ kind, name }: TimedActivity): string =>
 
 /** Names the bottleneck. */
 export function describeBottleneck({ perSecond, nodes: [busiest] }: CostProfile): string {
-  const rate = `At ${formatFigure("capacity.perSecond", perSecond)}`;
+  const rate = `At ${formatRate(perSecond)}`;
   const main = busiest?.activities[0];
   if (!main || busiest.busyMs < minBottleneckMs)
     return `${rate}, every node is idle at least ${formatShare(1000 - (busiest?.busyMs ?? 0))} of the time, so requests are waiting for something else.`;
@@ -91,7 +99,9 @@ export function describeLimits({ limits }: MeasuredCosts["targets"][number], cos
 export function summarizeFigures({ values, reachedCount }: SavedFigures): string {
   const ids = (["alone.latencyMs", "capacity.perSecond"] as const).filter((id) => id in values);
   const targets = reachedCount === undefined ? [] : [pluralize(reachedCount, "target")];
-  return [...ids.map((id) => formatFigure(id, values[id] as number)), ...targets].join(", ");
+  const open =
+    openFigureId in values ? [`${formatRate(values[openFigureId] as number)} on the open problem`] : [];
+  return [...ids.map((id) => formatFigure(id, values[id] as number)), ...targets, ...open].join(", ");
 }
 
 /** Says how many targets have been reached. */

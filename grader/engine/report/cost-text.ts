@@ -15,6 +15,7 @@ import {
   describeBottleneck,
   describeCostProblem,
   describeLimits,
+  describeOpenResult,
   describeProgress,
   formatBatch,
   formatShare,
@@ -51,6 +52,24 @@ export function formatCosts(slug: string, costs: PartCosts, code: MeasuredCode =
     addIndent(formatReplayCommand(alone, code)),
     ...(targets.length > 0 ? ["", ...wrap(describeProgress(costs) + goal, indent)] : []),
     ...(next ? wrap(`chapters/${slug}.md#${slugifyHeading(next.heading)}`, indent) : []),
+  ];
+}
+
+/** Formats the result of the open problem, which follows the other costs. */
+export function formatOpenProblem(
+  slug: string,
+  { openProblem }: MeasuredCosts,
+  code: MeasuredCode = {},
+): string[] {
+  if (!openProblem?.result) return [];
+  const { heading, bestPerSecond, result } = openProblem;
+  if ("problem" in result) return [...wrap(`${heading}.`, indent), ...formatProblem(result, code)];
+  return [
+    ...wrap(
+      `${heading}. ${describeOpenResult(result.perSecond, bestPerSecond)} ${describeBottleneck(result.profile)}`,
+      indent,
+    ),
+    ...wrap(`chapters/${slug}.md#${slugifyHeading(heading)}`, indent),
   ];
 }
 

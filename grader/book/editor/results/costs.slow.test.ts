@@ -16,10 +16,10 @@ const solution = readFileSync(join(solutionPath(projectRoot, slug), "server.ts")
 describeBook("a part's costs", () => {
   useFreshProfile();
 
-  test("open from one line, outlast a comment, mark what a figure counts, and say how the figures moved", async () => {
+  test("open from one line, lead to their runs and lines, show in a new tab, and are labeled after an edit", async () => {
     const page = await openEditor({ canGrade: true });
     const line = page.locator("#outcome .cost-line");
-    const openChart = () => line.getByRole("button", { name: "See the chart" }).click();
+    const openChart = () => line.getByRole("button", { name: "See where the time goes" }).click();
     const row = page.locator("#costs").getByRole("row", { name: /^Syncs when quiet/ });
     const readRow = async () => (await row.innerText()).replace(/\s+/g, " ");
     const grade = async (code: string) => {
@@ -49,5 +49,22 @@ describeBook("a part's costs", () => {
     await page.reload();
     await openChart();
     await expect.poll(readRow, pollOptions).toBe("Syncs when quiet 2 1 1");
+
+    await page
+      .locator("#costs")
+      .getByRole("button", { name: /^syncs \d+%$/ })
+      .click();
+    await expect.poll(() => page.locator(".cm-activeLine").innerText()).toContain("ctx.disk.sync();");
+
+    const newTab = await openEditor();
+    await expect
+      .poll(() => newTab.locator("#outcome .cost-line").innerText(), pollOptions)
+      .toContain("A request takes 6.3 ms");
+    await newTab.close();
+
+    await replaceCode(page, solution.replace("ctx.disk.sync();", ""));
+    await page.locator("#costs").getByText("This is the code from before your edit").waitFor();
+    await row.getByRole("button").click();
+    await page.locator("#results").getByText("This is the code from before your edit").waitFor();
   });
 });

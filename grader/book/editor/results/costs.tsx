@@ -7,11 +7,13 @@ import {
   type CostProblem,
   costTimes,
   type MeasuredCosts,
+  openFigureId,
   toSavedFigures,
 } from "#engine/report/cost-figures.ts";
 import {
   describeCostProblem,
   describeLimits,
+  describeOpenResult,
   describeProgress,
   formatFigure,
   listCostRows,
@@ -47,7 +49,7 @@ function ProblemNotice({ problem, ...model }: WorkbenchModel & { readonly proble
   const { violation } = problem;
   const message = describeCostProblem(problem);
   if (!violation) return <RetryNotice message={message} onRetry={() => model.costs?.retry()} />;
-  const run = { ...violation, title: "No figure counts.", text: problem.problem };
+  const run = { ...violation, title: "This measurement doesn't count.", text: problem.problem };
   return (
     <p class="cost-line" role="alert">
       {message}{" "}
@@ -55,6 +57,53 @@ function ProblemNotice({ problem, ...model }: WorkbenchModel & { readonly proble
         See that run
       </button>
     </p>
+  );
+}
+
+/** Names the open problem, with its figure once that is known. */
+function OpenProblemLine({
+  problem,
+  ...model
+}: WorkbenchModel & { readonly problem: NonNullable<MeasuredCosts["openProblem"]> }) {
+  const { result, bestPerSecond } = problem;
+  return (
+    <>
+      <TargetLink {...model} target={problem} />.{" "}
+      {!result
+        ? "Measuring…"
+        : "problem" in result
+          ? "It has no figure."
+          : describeOpenResult(result.perSecond, bestPerSecond)}
+    </>
+  );
+}
+
+/** Shows the open problem's figure and profile, above those of the targets, which have all been reached by then. */
+function OpenProblemSection(model: WorkbenchModel) {
+  const { costs } = model;
+  const problem = costs?.measured?.openProblem;
+  if (!problem) return null;
+  const { result } = problem;
+  const before = costs.previous?.values[openFigureId];
+  return (
+    <div class="open-problem">
+      <p>
+        <OpenProblemLine {...model} problem={problem} />
+        {before !== undefined && ` Before, yours was ${formatFigure("capacity.perSecond", before)}.`}
+      </p>
+      {result && "problem" in result && <ProblemNotice {...model} problem={result} />}
+      {result && "profile" in result && (
+        <ProfileBars
+          {...model}
+          code={costs.code}
+          request={{ ...costs.request, isOpenProblem: true }}
+          profile={result.profile}
+        />
+      )}
+      <p>
+        <b>Under the load of the three targets:</b>
+      </p>
+    </div>
   );
 }
 
@@ -86,6 +135,7 @@ export function CostLine(model: WorkbenchModel) {
       {reachedCount !== undefined && (
         <span>
           {measured ? describeProgress(measured) : `Targets reached: ${reachedCount}.`}{" "}
+          {measured?.openProblem && <OpenProblemLine {...model} problem={measured.openProblem} />}
           {next && (
             <>
               Next is <TargetLink {...model} target={next} />.
@@ -111,7 +161,11 @@ export function CostPanel(model: WorkbenchModel) {
   const isWaiting = grading.kind === "running" || (costs && !costs.problem);
   if (!costs?.measured)
     return (
-      <p>{isWaiting ? "Measuring…" : "The code in the editor hasn't passed this part, so it has no figures. Grade it first."}</p>
+      <p>
+        {isWaiting
+          ? "Measuring…"
+          : "The code in the editor hasn't passed this part, so it has no figures. Grade it first."}
+      </p>
     );
   const { measured, previous, isOutdated } = costs;
   const { delayMs, handlingMs, syncMs } = costTimes;
@@ -122,6 +176,7 @@ export function CostPanel(model: WorkbenchModel) {
           <b>{outdatedNotice}</b>
         </p>
       )}
+      <OpenProblemSection {...model} />
       <div class={`cost-pictures ${isOutdated ? "outdated" : ""}`}>
         <ProfileBars {...model} code={costs.code} request={costs.request} profile={measured.profile} />
         <LoadChart costs={isOutdated ? withdrawTargets(measured) : measured} previous={previous?.curve} />

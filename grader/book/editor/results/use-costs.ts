@@ -6,7 +6,12 @@ import { readProgress, updateProgress } from "#book/client/progress-store.ts";
 import { replaceLayers } from "#engine/compiler/add-layers.ts";
 import { listPartFiles, type PartRubric } from "#engine/course/rubric.ts";
 import { findFigures, findPreviousFigures } from "#engine/progress/saved-figures.ts";
-import { type MeasuredCosts, type MeasuredRun, toSavedFigures } from "#engine/report/cost-figures.ts";
+import {
+  addOpenResult,
+  type MeasuredCosts,
+  type MeasuredRun,
+  toSavedFigures,
+} from "#engine/report/cost-figures.ts";
 import { hasCosts } from "#engine/runner/has-costs.ts";
 import { listReplacedLayers } from "#engine/runner/layer-findings.ts";
 import type { PartVerdict } from "#engine/runner/score.ts";
@@ -157,9 +162,16 @@ export function useCosts(
       return costs;
     },
   );
-  if (!code) return undefined;
   const outcome = error === undefined ? result : { problem: error };
-  const measured = outcome && "figures" in outcome ? outcome : undefined;
+  const first = outcome && "figures" in outcome ? outcome : undefined;
+  const open = useWorkerResult(first?.openProblem && code, "recheck", async (worker, passed) => {
+    const openResult = await worker.measure({ name: "openProblem", request });
+    void recordFigures(passed, addOpenResult(first as MeasuredCosts, openResult));
+    return openResult;
+  });
+  if (!code) return undefined;
+  const measured =
+    first && addOpenResult(first, open.error === undefined ? open.result : { problem: open.error });
   const score = readClaimedScore(part);
   return {
     code,
@@ -170,7 +182,7 @@ export function useCosts(
     previous: measured && findPreviousFigures(readProgress(), part, toSavedFigures(measured).values),
     isPending: isWanted && !outcome,
     isOutdated: code.fingerprint === undefined && isVerdictOutdated(selection.verdict),
-    retry,
+    retry: first ? open.retry : retry,
     opened,
     setOpened,
   };

@@ -1,7 +1,7 @@
 /* Runs a workload under one load, and times its operations. */
 
 import { commonAnomalies } from "#engine/course/rules.ts";
-import { costTimes, overloadMs, slowLoad } from "#engine/report/cost-figures.ts";
+import { costTimes, openLoad, overloadMs, slowLoad } from "#engine/report/cost-figures.ts";
 import type { ScenariosModule } from "#engine/runner/worker/chapter-modules.ts";
 import type { Cluster, CostWorkload, Scenario, WorkloadCall } from "#lib/nemesis";
 import type { Random } from "#lib/random";
@@ -20,6 +20,8 @@ const maxWaitMs = 10_000;
 export interface CostRequest {
   readonly slug: string;
   readonly workload: string;
+  /** Asks for the harder load of the workload's open problem. */
+  readonly isOpenProblem?: boolean;
 }
 
 export interface TimedOperation {
@@ -45,21 +47,29 @@ export interface RunTimes {
   readonly machines: readonly NodeId[];
 }
 
+function getSizedHandlingMs(message: unknown): number {
+  const { bytesPerStep, stepMs } = openLoad;
+  return costTimes.handlingMs + stepMs * Math.floor(JSON.stringify(message).length / bytesPerStep);
+}
+
 /** Returns the scenario in which a workload runs under a load, such as "10/transfer-at-400". */
 export function createCostScenario(
-  { slug, workload: key }: CostRequest,
+  { slug, workload: key, isOpenProblem }: CostRequest,
   workload: CostWorkload<unknown>,
   load: CostLoad,
   onEnd: (times: RunTimes) => void = () => {},
 ): Scenario<unknown> {
+  const changed = isOpenProblem ? { ...workload, ...workload.openProblem?.changes } : workload;
   return {
-    name: `${slug.slice(0, 2)}/${key.replace(/[A-Z]/g, "-$&").toLowerCase()}-${nameLoad(load)}`,
+    name: `${slug.slice(0, 2)}/${key.replace(/[A-Z]/g, "-$&").toLowerCase()}${isOpenProblem ? "-open" : ""}-${nameLoad(load)}`,
     faultsMs: 0,
     healMs: 4 * settling.maxMs,
     ...costTimes,
+    ...(isOpenProblem && { handlingMs: getSizedHandlingMs }),
     ...(workload.ignoresSyncs && { syncMs: 0 }),
     noTakeover: "This run measures costs, so it has to keep to its own timetable.",
-    build: ({ random }) => new CostRun(workload, load, random("arrivals"), onEnd).toCluster(),
+    build: ({ random }) =>
+      new CostRun(changed, load, isOpenProblem === true, random("arrivals"), onEnd).toCluster(),
   };
 }
 
@@ -69,7 +79,9 @@ export function findCostScenario(name: string, slug: string, { workloads = {} }:
   const loads = listLoads(digits === undefined ? undefined : Number(digits));
   return Object.entries(workloads)
     .flatMap(([key, workload]) =>
-      loads.map((load) => createCostScenario({ slug, workload: key }, workload, load)),
+      (workload.openProblem ? [false, true] : [false]).flatMap((isOpenProblem) =>
+        loads.map((load) => createCostScenario({ slug, workload: key, isOpenProblem }, workload, load)),
+      ),
     )
     .find((scenario) => scenario.name === name);
 }
@@ -83,6 +95,7 @@ interface PendingCall extends WorkloadCall {
 class CostRun {
   readonly #workload: CostWorkload<unknown>;
   readonly #load: CostLoad;
+  readonly #hasOutages: boolean;
   readonly #random: Random;
   readonly #onEnd: (times: RunTimes) => void;
   readonly #pending = new Map<number, PendingCall>();
@@ -100,11 +113,13 @@ class CostRun {
   constructor(
     workload: CostWorkload<unknown>,
     load: CostLoad,
+    hasOutages: boolean,
     random: Random,
     onEnd: (times: RunTimes) => void,
   ) {
     this.#workload = workload;
     this.#load = load;
+    this.#hasOutages = hasOutages;
     this.#random = random;
     this.#onEnd = onEnd;
   }
@@ -133,6 +148,10 @@ class CostRun {
 
   get #server(): NodeId | undefined {
     return this.#workload.server ?? this.#leader;
+  }
+
+  get #followers(): NodeId[] {
+    return this.#workload.replicas?.filter((id) => id !== this.#leader) ?? [];
   }
 
   #onMessage({ node, inApp, message, ms }: SimEvent): void {
@@ -190,8 +209,7 @@ class CostRun {
   #apply(): void {
     this.#syncCount = 0;
     const load = this.#load;
-    const followers = this.#workload.replicas?.filter((id) => id !== this.#leader) ?? [];
-    const slowNode = "slowed" in load && followers[Number(load.slowed) - 1];
+    const slowNode = "slowed" in load && this.#followers[Number(load.slowed) - 1];
     if (slowNode) this.#sim.slowDown(slowNode, slowLoad.delayMs);
     if (load.kind === "failover" && this.#leader) {
       this.#sim.destroy(this.#leader);
@@ -223,7 +241,20 @@ class CostRun {
         kind === "steady" ? Math.floor((i * slotCount) / this.#count) : this.#random.int(slotCount);
       sim.at(sim.now + slot * handlingMs, arrive);
     }
+    if (this.#hasOutages) this.#scheduleOutages(durationMs);
     sim.at(sim.now + durationMs + maxWaitMs, () => this.#end());
+  }
+
+  #scheduleOutages(durationMs: number): void {
+    const sim = this.#sim;
+    const followers = this.#followers;
+    const { firstOutageMs, outageIntervalMs, downMs } = openLoad;
+    for (let i = 0; i * outageIntervalMs < durationMs; i++) {
+      const node = followers[i % followers.length] as NodeId;
+      const crashMs = sim.now + firstOutageMs + i * outageIntervalMs;
+      sim.at(crashMs, () => sim.crash(node));
+      sim.at(crashMs + downMs, () => sim.restart(node));
+    }
   }
 
   /** Waits for any work that follows a reply, such as the second phase of a commit. */

@@ -60,7 +60,10 @@ export function createRunner(
       ? Math.max(overloadMs, ...latencies)
       : (getPercentile(latencies, 99) as number);
     // The run has passed its checks, which are slow.
-    const unchecked: Scenario<unknown> = { ...scenario, build: (context) => ({ ...scenario.build(context), invariants: [] }) };
+    const unchecked: Scenario<unknown> = {
+      ...scenario,
+      build: (context) => ({ ...scenario.build(context), invariants: [] }),
+    };
     const record = (untilMs = Number.POSITIVE_INFINITY) => {
       const recorder = new Trace();
       run(unchecked, submission, { seed, recorder, untilMs });

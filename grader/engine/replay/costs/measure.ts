@@ -1,6 +1,12 @@
 /* Measures a submission's costs on a part's workload, and sets them beside those of our solution. */
 
-import { type CostFigure, type CostProfile, limitMs, type PartCosts } from "#engine/report/cost-figures.ts";
+import {
+  type CostFigure,
+  type CostProfile,
+  limitMs,
+  type OpenResult,
+  type PartCosts,
+} from "#engine/report/cost-figures.ts";
 import type { ScenariosModule } from "#engine/runner/worker/chapter-modules.ts";
 import type { CostFigureId, CostWorkload, WorkloadCosts } from "#lib/nemesis";
 import type { TraceRow } from "#lib/trace";
@@ -12,8 +18,8 @@ import { findCriticalPath, profileNodes } from "./profile.ts";
 
 /** A heartbeat can get in a lone operation's way, and election timeouts are random, so these figures are medians. */
 const seeds = { alone: [1, 2, 3, 4, 5], failover: [1, 2, 3, 4, 5, 6, 7, 8, 9] };
-/** The rate doubles from here until it is too high, and then a binary search takes this many steps. */
-const search = { firstPerSecond: 50, stepCount: 3 };
+/** The rate doubles from here until it is too high, and then a binary search takes this many steps. An open problem is about small gains too. */
+const search = { firstPerSecond: 50, stepCount: 3, openStepCount: 5 };
 
 /** A queue counts as growing if the median latency rises by this factor from the second quarter of a run to the last. */
 const maxGrowth = 1.25;
@@ -35,13 +41,28 @@ function isFallingBehind({ operations, p99Ms }: FinishedRun): boolean {
   return p99Ms > limitMs || findQuarterMs(3) > maxGrowth * findQuarterMs(1);
 }
 
+/** Returns a function that runs each rate only once, and the runs so far. */
+function rememberRates(runLoad: LoadRunner) {
+  const runsByRate = new Map<number, FinishedRun>();
+  const runAt = (perSecond: number) => {
+    if (!runsByRate.has(perSecond)) runsByRate.set(perSecond, runLoad({ kind: "at", perSecond }));
+    return runsByRate.get(perSecond) as FinishedRun;
+  };
+  return { runAt, runsByRate };
+}
+
 /** Returns the highest rate that is served in time and can be sustained, and the next one that was tried. */
-function findCapacity(canServe: (perSecond: number) => boolean, runLoad: LoadRunner) {
+function findCapacity(
+  runAt: (perSecond: number) => FinishedRun,
+  runLoad: LoadRunner,
+  stepCount = search.stepCount,
+) {
+  const canServe = (perSecond: number) => runAt(perSecond).p99Ms <= limitMs;
   let low = 0;
   let high = search.firstPerSecond;
   // This ends, because every request keeps its server busy for a moment.
   for (; canServe(high); high *= 2) low = high;
-  for (let i = 0; i < search.stepCount; i++) {
+  for (let i = 0; i < stepCount; i++) {
     const middle = Math.round((low + high) / 2);
     if (canServe(middle)) low = middle;
     else high = middle;
@@ -75,20 +96,34 @@ export function repeatProfile(
   );
 }
 
+/** Measures the capacity under the load of a workload's open problem. */
+export function measureOpenProblem(
+  request: CostRequest,
+  { workloads = {} }: ScenariosModule,
+  submission: unknown,
+): OpenResult {
+  const workload = workloads[request.workload] as CostWorkload<unknown>;
+  const runLoad = createRunner({ ...request, isOpenProblem: true }, workload, submission);
+  return catchFailedRun(() => {
+    const { runAt } = rememberRates(runLoad);
+    const { capacity, excessRate } = findCapacity(runAt, runLoad, search.openStepCount);
+    return {
+      perSecond: capacity,
+      profile: buildProfile(excessRate, runAt(excessRate), runLoad({ kind: "alone" })),
+    };
+  });
+}
+
 /** Runs a workload under each load. The seeds are fixed, so the result depends only on the submission. */
 export function measureWorkload(request: CostRequest, workload: CostWorkload<unknown>, submission: unknown) {
   const { busy, server, replicas, isElection } = workload;
   const runLoad = createRunner(request, workload, submission);
-  const runsByRate = new Map<number, FinishedRun>();
-  const runAt = (perSecond: number) => {
-    if (!runsByRate.has(perSecond)) runsByRate.set(perSecond, runLoad({ kind: "at", perSecond }));
-    return runsByRate.get(perSecond) as FinishedRun;
-  };
+  const { runAt, runsByRate } = rememberRates(runLoad);
   const samples = seeds.alone
     .map((seed) => runLoad({ kind: "alone" }, seed))
     .map((each) => ({ ...each, ...findWork(each.record(), each) }));
   const alone = findMedian(samples, ({ p99Ms }) => p99Ms);
-  const { capacity, excessRate } = findCapacity((perSecond) => runAt(perSecond).p99Ms <= limitMs, runLoad);
+  const { capacity, excessRate } = findCapacity(runAt, runLoad);
   const readings: Reading[] = [
     ...(["messages", "syncs"] as const).map((measure): Reading => {
       const median = findMedian(samples, (sample) => sample[measure].length);
@@ -139,7 +174,7 @@ function compareCosts(
   { values, curve, readings, skippedReplica, profile }: ReturnType<typeof measureWorkload>,
   ours: WorkloadCosts,
 ): PartCosts {
-  const { operation, busy, targets = [] } = workload;
+  const { operation, busy, targets = [], openProblem } = workload;
   const hasSyncs = !workload.ignoresSyncs && Boolean(values["alone.syncs"] || ours.values["alone.syncs"]);
   const figures = readings
     .filter(([id]) => hasSyncs || id !== "alone.syncs")
@@ -162,5 +197,13 @@ function compareCosts(
     curves: { yours: curve, ours: ours.curve },
     targets: targets.map((target, i) => ({ ...target, isReached: next < 0 || i < next })),
     ...(targets.length > 0 && { skippedReplica }),
+    ...(openProblem &&
+      next < 0 && {
+        openProblem: {
+          heading: openProblem.heading,
+          file: openProblem.file,
+          bestPerSecond: openProblem.bestPerSecond,
+        },
+      }),
   };
 }

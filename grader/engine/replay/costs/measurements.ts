@@ -1,8 +1,8 @@
 /* The measurements that a worker can be asked for, in the terminal and in the book. */
 import type { ScenariosModule } from "#engine/runner/worker/chapter-modules.ts";
-import { measureCosts, repeatProfile } from "./measure.ts";
+import { measureCosts, measureOpenProblem, repeatProfile } from "./measure.ts";
 
-const measurements = { costs: measureCosts, profile: repeatProfile };
+const measurements = { costs: measureCosts, openProblem: measureOpenProblem, profile: repeatProfile };
 
 export type MeasurementName = keyof typeof measurements;
 export type MeasurementResult<Name extends MeasurementName> = ReturnType<(typeof measurements)[Name]>;

@@ -1,13 +1,14 @@
 import { join } from "node:path";
 import type { Overlay } from "#engine/compiler/overlay.ts";
-import type { PartCosts } from "#engine/report/cost-figures.ts";
 import type { Grader, WorkOptions } from "#engine/runner/grader.ts";
 import type { TaskReference } from "#engine/runner/task.ts";
 import { sanitizeStrings } from "../run-diagnosis.ts";
-import type { CostRequest } from "./cost-run.ts";
+import type { MeasurementCall, MeasurementName, MeasurementResult } from "./measurements.ts";
 
 /** Only the worker runs the task, so the command needn't load it. */
-const costsTask: TaskReference<CostRequest, PartCosts> = { file: join(import.meta.dirname, "costs-task.ts") };
+const costsTask: TaskReference<MeasurementCall, unknown> = {
+  file: join(import.meta.dirname, "costs-task.ts"),
+};
 
 /** The submission to measure. */
 export interface MeasurementOptions extends WorkOptions {
@@ -15,15 +16,16 @@ export interface MeasurementOptions extends WorkOptions {
   readonly replacedLayers?: readonly string[];
 }
 
-/** Measures a submission's costs in a worker, or in a sandbox if the grader uses one. */
-export async function runMeasurement(
+/** Takes a measurement of a submission in a worker, or in a sandbox if the grader uses one. */
+export async function runMeasurement<Name extends MeasurementName>(
   grader: Grader,
-  request: CostRequest,
+  call: MeasurementCall<Name>,
   options: MeasurementOptions,
-): Promise<PartCosts> {
-  const cacheName = `${request.slug}-${request.workload}-costs`;
+): Promise<MeasurementResult<Name>> {
+  const { name, request } = call;
+  const cacheName = `${request.slug}-${request.workload}-${name}`;
   const costs = await grader
-    .runTask(costsTask, { ...options, cacheName, chapter: request.slug, inputs: [request] })
+    .runTask(costsTask, { ...options, cacheName, chapter: request.slug, inputs: [call] })
     .then(
       ([result]) => result?.output ?? { problem: result?.failure?.message ?? "" },
       // Not even a fault of the grader or the machine may take a verdict away.
@@ -32,5 +34,5 @@ export async function runMeasurement(
         return { problem: message };
       },
     );
-  return grader.isSandboxed ? sanitizeStrings(costs) : costs;
+  return (grader.isSandboxed ? sanitizeStrings(costs) : costs) as MeasurementResult<Name>;
 }

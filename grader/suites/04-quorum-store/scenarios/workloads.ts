@@ -1,8 +1,10 @@
 /* The workloads whose costs a passing part shows. */
-import type { CostWorkload } from "#lib/nemesis";
+import type { CostWorkload, WorkloadCall } from "#lib/nemesis";
+import { Stream } from "#lib/random";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
 import { checkQuorumClaims } from "./claims.ts";
 import { ReplyMonitor } from "./reply-monitor.ts";
+import { ShortcutMonitor } from "./shortcut-monitor.ts";
 
 const config: ReplicaConfig = {
   replicas: ["n1", "n2", "n3"],
@@ -39,6 +41,14 @@ function createWorkload(
   };
 }
 
+/** Half of the requests are Gets, and nine in ten are for one of three keys. A value has a kilobyte. */
+function createHotRequest({ id }: WorkloadCall): Message {
+  const random = new Stream(id, "request");
+  const key = random.int(10) < 9 ? `hot${random.int(3)}` : `k${random.int(100)}`;
+  const isPut = id === 1 || random.int(2) === 0;
+  return isPut ? { type: "Put", id, key, value: `v${id}`.padEnd(1000, ".") } : { type: "Get", id, key };
+}
+
 const put: CostWorkload<Exercise, Message> = {
   ...createWorkload(false),
   operation: "Put",
@@ -51,6 +61,18 @@ const put: CostWorkload<Exercise, Message> = {
       limits: { "alone.messages": 6, "slow.p99Ms": 20 },
     },
   ],
+  openProblem: {
+    heading: "Open problem: Hot keys",
+    file: "replica.ts",
+    bestPerSecond: 1800,
+    changes: {
+      createRequest: createHotRequest,
+      createCluster() {
+        const { nodes, invariants = [] } = createWorkload(false).createCluster();
+        return { nodes, invariants: [...invariants, new ShortcutMonitor()] };
+      },
+    },
+  },
   createRequest: ({ id }) => ({ type: "Put", id, key: `k${id % 100}`, value: `v${id}` }),
 };
 

@@ -87,11 +87,15 @@ export const workloads = {
     note: "These participants don't sync.",
   },
   transfer: {
-    ...createWorkload("transfer between two participants", {
-      c: createCoordinator,
-      p1: createParticipant("a"),
-      p2: createParticipant("b"),
-    }, () => [checkCommitClaims(["c", "p1", "p2"]), new DecisionMonitor()]),
+    ...createWorkload(
+      "transfer between two participants",
+      {
+        c: createCoordinator,
+        p1: createParticipant("a"),
+        p2: createParticipant("b"),
+      },
+      () => [checkCommitClaims(["c", "p1", "p2"]), new DecisionMonitor()],
+    ),
     busy: { perSecond: 200, measure: "syncs" },
     targets: [
       {

@@ -6,6 +6,8 @@ import { createLoadInvariants } from "./load-invariants.ts";
 
 const members = numberedIds(3);
 
+const createLargeCommand = (id: number) => `x=${id}`.padEnd(2000, ".");
+
 const commit: CostWorkload<Exercise, RaftMessage> = {
   operation: "command on three servers",
   replicas: members,
@@ -24,6 +26,16 @@ export const workloads = {
   commit: {
     ...commit,
     createCluster: () => ({ ...commit.createCluster(), invariants: createLoadInvariants(members) }),
+    openProblem: {
+      heading: "Open problem: Large commands",
+      file: "replication.ts",
+      bestPerSecond: 1125,
+      changes: {
+        createRequest: ({ id }) => ({ type: "Propose", command: createLargeCommand(id) }),
+        readReply: (reply, { id }) =>
+          reply.type === "Apply" && String(reply.command).startsWith(`x=${id}.`) ? "ok" : undefined,
+      },
+    },
     busy: { perSecond: 2400, measure: "p99Ms" },
     targets: [
       {
