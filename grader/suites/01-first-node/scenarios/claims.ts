@@ -1,13 +1,13 @@
-import { type ClaimReader, checkClaims, type DurabilityClaim } from "#lib/harness";
+import { type ClaimReader, type CrashSuspicion, checkClaims, type DurabilityClaim } from "#lib/harness";
 import { type Invariant, earlySendMark as mark, type NodeId } from "#lib/sim";
-import type { ServerMessage, ServerRequest } from "#protocol/01-first-node";
+import { pluralize } from "#lib/text";
+import type { Add, ServerMessage, ServerRequest } from "#protocol/01-first-node";
 import { anomalies } from "../rules.ts";
 
-/** The Adds that a counter has been sent since it was last idle. They may take effect in any order. */
+/** The numbers of Adds that a counter has been sent. They may take effect in any order. */
 interface CounterTraffic {
-  pendingCount: number;
-  hasCredit: boolean;
-  hasDebit: boolean;
+  creditCount: number;
+  debitCount: number;
 }
 
 /** The client in whose name an experiment asks. It has no session that a question could disturb. */
@@ -22,6 +22,8 @@ class CounterClaims implements ClaimReader<ServerMessage> {
   readonly #isIdempotent: boolean;
   readonly #requests = new Map<number, ServerRequest>();
   readonly #traffic = new Map<string, CounterTraffic>();
+  /** The unanswered Adds that are the first for their counters. */
+  readonly #openingAdds = new Map<number, Add>();
   #lowWaterMark = 0;
 
   constructor(isIdempotent: boolean) {
@@ -32,20 +34,39 @@ class CounterClaims implements ClaimReader<ServerMessage> {
     if (request.type !== "Add" && request.type !== "Read") return;
     this.#requests.set(request.requestId, request);
     this.#lowWaterMark = Math.max(this.#lowWaterMark, request.firstIncomplete);
-    const { counter } = request;
-    if (!this.#traffic.get(counter)?.pendingCount)
-      this.#traffic.set(counter, { pendingCount: 0, hasCredit: false, hasDebit: false });
-    const traffic = this.#traffic.get(counter) as CounterTraffic;
-    traffic.pendingCount++;
-    traffic.hasCredit ||= request.type === "Add" && request.amount > 0;
-    traffic.hasDebit ||= request.type === "Add" && request.amount < 0;
+    if (request.type === "Add" && !this.#traffic.has(request.counter))
+      this.#openingAdds.set(request.requestId, request);
+    const traffic = this.#traffic.getOrInsert(request.counter, { creditCount: 0, debitCount: 0 });
+    if (request.type === "Add" && request.amount > 0) traffic.creditCount++;
+    if (request.type === "Add" && request.amount < 0) traffic.debitCount++;
+  }
+
+  suspectTornBatch(): CrashSuspicion<ServerMessage> | undefined {
+    const isAlone = ({ counter }: Add) => this.#traffic.get(counter)?.creditCount === 1;
+    const adds = [...this.#openingAdds.values()].filter(
+      (add) => add.amount > 0 && isAlone(add) && this.#mustRemember(add),
+    );
+    if (adds.length === 0) return undefined;
+    return {
+      anomaly: anomalies.lostReply.of("s1"),
+      action: `s1 made a write with ${pluralize(adds.length, "Add")} in progress`,
+      describeLoss(s1) {
+        for (const add of adds) {
+          const { requestId, counter, amount } = add;
+          const value = s1.ask("c1", add, { type: "Ok", requestId })?.value ?? amount;
+          if (value !== amount)
+            return `c1 retried its only Add to ${counter}, of ${amount}, and got ${value}. Expected an update and its reply to be in one write`;
+        }
+        return undefined;
+      },
+    };
   }
 
   onSend(to: NodeId, reply: ServerMessage): DurabilityClaim<ServerMessage> | undefined {
+    this.#openingAdds.delete(reply.requestId);
     const request = this.#requests.get(reply.requestId);
     const traffic = request && this.#traffic.get(request.counter);
     if (!traffic) return undefined;
-    traffic.pendingCount = Math.max(0, traffic.pendingCount - 1);
     if (reply.type === "Rejected") return this.#claimRejection(to, request);
     if (reply.type !== "Ok") return undefined;
     const { counter, requestId } = request;
@@ -56,11 +77,11 @@ class CounterClaims implements ClaimReader<ServerMessage> {
       anomaly: anomalies.lostWrite.citing({ ...reply, receiver: to, mark }).of(counter),
       action: `s1 told ${to} that ${counter} is ${value}`,
       describeLoss: (s1) => {
-        if (this.#traffic.get(counter) !== traffic) return undefined;
         const read = { type: "Read", requestId: 1, firstIncomplete: 1, counter } as const;
         const actual = s1.ask(auditor, read, { type: "Ok", requestId: 1 })?.value ?? value;
-        // An Add that is still in flight may have moved the counter on, but only in its own direction.
-        if ((actual < value && !traffic.hasDebit) || (actual > value && !traffic.hasCredit))
+        // Other Adds may have moved the counter on, so a value is binding only if they all lead the same way.
+        const canOnlyFall = traffic.creditCount === 1 && value > 0;
+        if ((actual < value && traffic.debitCount === 0) || (actual > value && canOnlyFall))
           return `a Read of ${counter} returned ${actual}. Expected a write and a sync before the Ok`;
         if (!this.#mustRemember(request)) return undefined;
         const repeated = s1.ask(to, request, { type: "Ok", requestId })?.value ?? value;
