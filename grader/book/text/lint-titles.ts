@@ -24,9 +24,9 @@ export function readTitleSources(root: string, slug: string): Map<string, string
 
 /** Each pattern captures a number, and then the title that follows it, along with any remark after that. */
 const titlePatterns = {
-  // A heading, the first cell of a table's row, and a link to a chapter. In hints.md, "## 04.2 step 1" names a step instead.
+  // A heading, the first cell of a table's row, and a link to a chapter. In hints.md, "## 04.2 step 1" names a step instead, and there are targets too.
   markdown: [
-    /^##? (\d\d(?:\.\d+)?) (?!step \d)(.*)/gm,
+    /^##? (\d\d(?:\.\d+)?) (?!(?:step|target) \d)(.*)/gm,
     /^\| (\d\d\.\d+) ([^|]+) \|/gm,
     /\[(\d\d) ([^\]]+)\]\(\d\d-[\w-]+\.md\)/g,
   ],

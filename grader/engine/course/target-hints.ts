@@ -22,7 +22,8 @@ export function parseTargetHints(
     const [idea = "", trap = "", ...recipe] = paragraphs.map((text) => text.replaceAll("\n", " "));
     if (!partIds.includes(part) || recipe.length === 0)
       throw new Error(
-        `${path}:${source.slice(0, index).split("\n").length}: a target needs a part of this chapter, and paragraphs with the idea, the trap and the recipe.`,
+        `${path}:${source.slice(0, index).split("\n").length}: ` +
+          "a target needs a part of this chapter, and paragraphs with the idea, the trap and the recipe.",
       );
     parts.set(part, { ...parts.get(part), [Number(digits)]: { idea, trap, recipe: recipe.join("\n\n") } });
   }

@@ -117,8 +117,7 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
       addWin(draft, event.id, event.moves);
       break;
     case "repair-edited":
-      if (!isOvertaken(event.repair.timeMs, draft.repairs[event.id], nowMs))
-        draft.repairs[event.id] = keepBackups(event.repair, draft.repairs[event.id]);
+      editRepair(draft, event, nowMs);
       break;
     case "repair-checked":
       addRepairCheck(draft, event);
@@ -128,8 +127,7 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
       importRecord(draft, parseProgress(event.progress).progress, nowMs);
       break;
     case "notice-added":
-      if (!general.notice?.includes(event.notice))
-        general.notice = `${general.notice ?? ""} ${event.notice}`.trim();
+      addNotice(draft, event.notice);
       break;
     case "notice-dismissed":
       general.notice = undefined;
@@ -137,6 +135,18 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
     default:
       throw new Error(`Progress has no event ${JSON.stringify(event satisfies never)}.`);
   }
+}
+
+function addNotice({ general }: ProgressRecord, notice: string): void {
+  if (!general.notice?.includes(notice)) general.notice = `${general.notice ?? ""} ${notice}`.trim();
+}
+
+function editRepair(
+  { repairs }: ProgressRecord,
+  { id, repair }: Extract<LearnerEvent, { type: "repair-edited" }>,
+  nowMs: number,
+): void {
+  if (!isOvertaken(repair.timeMs, repairs[id], nowMs)) repairs[id] = keepBackups(repair, repairs[id]);
 }
 
 function patch<Entry>(table: { [key: string]: Entry }, key: string, change: NoInfer<Entry>): void {

@@ -50,8 +50,9 @@ export const labelStage = ({ kind, name }: TimedActivity): string =>
 export function describeBottleneck({ perSecond, nodes: [busiest] }: CostProfile): string {
   const rate = `At ${formatRate(perSecond)}`;
   const main = busiest?.activities[0];
+  const idle = formatShare(1000 - (busiest?.busyMs ?? 0));
   if (!main || busiest.busyMs < minBottleneckMs)
-    return `${rate}, every node is idle at least ${formatShare(1000 - (busiest?.busyMs ?? 0))} of the time, so requests are waiting for something else.`;
+    return `${rate}, every node is idle at least ${idle} of the time, so requests are waiting for something else.`;
   const share = formatShare((1000 * main.ms) / busiest.busyMs);
   return `${rate}, ${busiest.node} is busy ${formatShare(busiest.busyMs)} of the time, and ${share} of that is ${labelActivity(main)}.`;
 }

@@ -94,8 +94,9 @@ function formatNodes(nodes: readonly NodeProfile[]): string[] {
       const batch = activity.kind === "sync" ? ` (${formatBatch(requestsPerSync)})` : "";
       return `${labelActivity(activity)} ${formatShare(activity.ms)}${batch}`;
     });
+    const names = group.map(({ node }) => node).join(", ");
     const format = (count: number) =>
-      `${group.map(({ node }) => node).join(", ")} ${formatShare(busyMs)}: ${shares.slice(0, count).join(", ")}${count < shares.length ? ", …" : ""}`;
+      `${names} ${formatShare(busyMs)}: ${shares.slice(0, count).join(", ")}${count < shares.length ? ", …" : ""}`;
     return format(shares.findLastIndex((_, i) => i === 0 || format(i + 1).length <= 80 - indent) + 1);
   });
 }

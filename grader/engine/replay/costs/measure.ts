@@ -18,7 +18,7 @@ import { findCriticalPath, profileNodes } from "./profile.ts";
 
 /** A heartbeat can get in a lone operation's way, and election timeouts are random, so these figures are medians. */
 const seeds = { alone: [1, 2, 3, 4, 5], failover: [1, 2, 3, 4, 5, 6, 7, 8, 9] };
-/** The rate doubles from here until it is too high, and then a binary search takes this many steps. An open problem is about small gains too. */
+/** The rate doubles from here until it is too high, and then a binary search takes this many steps, or more for an open problem. */
 const search = { firstPerSecond: 50, stepCount: 3, openStepCount: 5 };
 
 /** A queue counts as growing if the median latency rises by this factor from the second quarter of a run to the last. */
