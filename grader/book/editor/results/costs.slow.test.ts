@@ -8,7 +8,7 @@ import {
   slug,
   useFreshProfile,
 } from "#book/editor/storage/test-editor.ts";
-import { describeBook, waitForVerdict } from "#book/test-server.ts";
+import { describeBook, turnToPage, waitForVerdict } from "#book/test-server.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 
 const solution = readFileSync(join(solutionPath(projectRoot, slug), "server.ts"), "utf8");
@@ -57,6 +57,7 @@ describeBook("a part's costs", () => {
     await expect.poll(() => page.locator(".cm-activeLine").innerText()).toContain("ctx.disk.sync();");
 
     const newTab = await openEditor();
+    await turnToPage(newTab, "01.1");
     await expect
       .poll(() => newTab.locator("#outcome .cost-line").innerText(), pollOptions)
       .toContain("A request takes 6.3 ms");

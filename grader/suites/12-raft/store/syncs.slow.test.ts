@@ -7,7 +7,7 @@ test("a Raft that syncs for each command does so on real processes, even when th
   const cluster = await startCluster(store, "solutions", 5000);
   onTestFinished(() => cluster.close());
   const requests = Array.from({ length: 50 }, (_, i) =>
-    cluster.execute("n1", { op: "put", key: "x", value: i }, 60_000),
+    cluster.execute("n1", { type: "put", key: "x", value: i }, 60_000),
   );
   await Promise.all(requests);
   await expect
