@@ -24,7 +24,8 @@ export function readTitleSources(root: string, slug: string): Map<string, string
 
 /** Each pattern captures a number, and then the title that follows it, along with any remark after that. */
 const titlePatterns = {
-  // A heading, the first cell of a table's row, and a link to a chapter. In hints.md, "## 04.2 step 1" names a step instead, and there are targets too.
+  // A heading, the first cell of a table's row, and a link to a chapter. In hints.md, "## 04.2 step 1" names a step
+  // instead, and "## 04.2 target 1" a target.
   markdown: [
     /^##? (\d\d(?:\.\d+)?) (?!(?:step|target) \d)(.*)/gm,
     /^\| (\d\d\.\d+) ([^|]+) \|/gm,
