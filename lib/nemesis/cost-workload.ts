@@ -18,10 +18,25 @@ export interface WorkloadCosts {
 
 /** Something to tune toward. It counts only along with the targets before it. */
 export interface CostTarget {
-  /** The heading of the section that explains it, in the chapter's core. */
+  /** The heading of its section in the chapter's core. It names the goal, and leaves the technique to the hints. */
   readonly heading: string;
+  /** The file in which to start. */
+  readonly file: string;
   /** The least capacity, and the most of any other figure. */
   readonly limits: WorkloadCosts["values"];
+}
+
+/**
+ * What is left once the targets are reached: the capacity under a harder load. There a message also costs by its size, and
+ * the replicas that don't lead fail and come back in turn.
+ */
+export interface OpenProblem<Impl, Message> extends Pick<CostTarget, "heading" | "file"> {
+  /** The capacity of the best alternative solution. */
+  readonly bestPerSecond: number;
+  /** What differs from the workload of the targets. */
+  readonly changes: Partial<
+    Pick<CostWorkload<Impl, Message>, "createCluster" | "createRequest" | "readReply">
+  >;
 }
 
 /** One operation that a client asks for. Thousands may be in flight. */
@@ -67,8 +82,9 @@ export interface CostWorkload<Impl, Message = unknown> {
   /** A further figure that a target needs, and the rate at which to measure it. */
   readonly busy?: { readonly perSecond: number; readonly measure: "syncs" | "p99Ms" };
   readonly targets?: readonly CostTarget[];
-  /** Creates the nodes, and any applications that stand in for their peers. */
-  createCluster(): Pick<Cluster<Impl>, "nodes" | "applications">;
+  readonly openProblem?: OpenProblem<Impl, Message>;
+  /** Creates the nodes, any applications that stand in for their peers, and the checks that every measured run must pass. */
+  createCluster(): Pick<Cluster<Impl>, "nodes" | "applications" | "invariants">;
   createRequest(call: WorkloadCall): Message;
   /** Returns how a message ends a call, or undefined if it doesn't. After "fail", the client tries again with a new ID. */
   readReply(message: Message, call: WorkloadCall): "ok" | "fail" | undefined;

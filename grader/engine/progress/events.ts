@@ -3,7 +3,7 @@ import type { HintedFailure, StepChoice } from "../course/hints.ts";
 import { findLatestPart, getChapterNumber, type PathChoice } from "../course/learning-path.ts";
 import { omitSkips, type SkippedStep } from "../skip/skipped-steps.ts";
 import { keepBackups, mergeRecords, setAside } from "./merge-records.ts";
-import { type ProgressRecord, parseProgress, type SavedResult } from "./record.ts";
+import { type ProgressRecord, parseProgress, type SavedFigures, type SavedResult } from "./record.ts";
 import { nextReview } from "./reviews.ts";
 
 /** A part's verdict, reduced to what progress needs. Whoever records it adds the `code`, which a verdict doesn't have. */
@@ -23,6 +23,7 @@ export type LearnerEvent = {
   | { type: "graded"; summaries: readonly PartSummary[]; timeMs: number }
   | { type: "step-passed" | "step-edited"; part: string; step: number }
   | { type: "suspects-ranked"; part: string; suspects: HintedFailure["suspects"] }
+  | { type: "measured"; part: string; fingerprint: number; figures: Omit<SavedFigures, "timeMs"> }
   | { type: "hint-revealed"; id: string; key: string }
   | { type: "skip-offered"; part: string; offer: string }
   | { type: "skipped" | "skip-undone"; skip: SkippedStep }
@@ -79,6 +80,9 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
     case "suspects-ranked":
       setSuspects(draft, event.part, event.suspects);
       break;
+    case "measured":
+      draft.figures[`${event.part}/${event.fingerprint}`] = { ...event.figures, timeMs };
+      break;
     case "hint-revealed":
       draft.hints[event.id] = [...new Set([...(draft.hints[event.id] ?? []), event.key])];
       break;
@@ -113,8 +117,7 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
       addWin(draft, event.id, event.moves);
       break;
     case "repair-edited":
-      if (!isOvertaken(event.repair.timeMs, draft.repairs[event.id], nowMs))
-        draft.repairs[event.id] = keepBackups(event.repair, draft.repairs[event.id]);
+      editRepair(draft, event, nowMs);
       break;
     case "repair-checked":
       addRepairCheck(draft, event);
@@ -124,8 +127,7 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
       importRecord(draft, parseProgress(event.progress).progress, nowMs);
       break;
     case "notice-added":
-      if (!general.notice?.includes(event.notice))
-        general.notice = `${general.notice ?? ""} ${event.notice}`.trim();
+      addNotice(draft, event.notice);
       break;
     case "notice-dismissed":
       general.notice = undefined;
@@ -133,6 +135,18 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
     default:
       throw new Error(`Progress has no event ${JSON.stringify(event satisfies never)}.`);
   }
+}
+
+function addNotice({ general }: ProgressRecord, notice: string): void {
+  if (!general.notice?.includes(notice)) general.notice = `${general.notice ?? ""} ${notice}`.trim();
+}
+
+function editRepair(
+  { repairs }: ProgressRecord,
+  { id, repair }: Extract<LearnerEvent, { type: "repair-edited" }>,
+  nowMs: number,
+): void {
+  if (!isOvertaken(repair.timeMs, repairs[id], nowMs)) repairs[id] = keepBackups(repair, repairs[id]);
 }
 
 function patch<Entry>(table: { [key: string]: Entry }, key: string, change: NoInfer<Entry>): void {

@@ -1,6 +1,10 @@
 /* The workloads whose costs a passing part shows. */
-import type { CostWorkload } from "#lib/nemesis";
+import type { CostWorkload, WorkloadCall } from "#lib/nemesis";
+import { Stream } from "#lib/random";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
+import { checkQuorumClaims } from "./claims.ts";
+import { ReplyMonitor } from "./reply-monitor.ts";
+import { ShortcutMonitor } from "./shortcut-monitor.ts";
 
 const config: ReplicaConfig = {
   replicas: ["n1", "n2", "n3"],
@@ -25,7 +29,11 @@ function createWorkload(
     note: "N is 3, W and R are 2, and the coordinator is a replica.",
     server: "n1",
     replicas: ["n2", "n3"],
-    createCluster: () => ({ nodes: { n1: createReplica, n2: createReplica, n3: createReplica } }),
+    createCluster: () => ({
+      nodes: { n1: createReplica, n2: createReplica, n3: createReplica },
+      // A Get has no targets to guard.
+      invariants: readRepair ? [] : [checkQuorumClaims(config), new ReplyMonitor(config)],
+    }),
     readReply(reply, { id }) {
       if ((reply.type !== "WriteReply" && reply.type !== "ReadReply") || reply.id !== id) return undefined;
       return reply.outcome === "ok" ? "ok" : "fail";
@@ -33,14 +41,38 @@ function createWorkload(
   };
 }
 
+/** Half of the requests are Gets, and nine in ten are for one of three keys. A value has a kilobyte. */
+function createHotRequest({ id }: WorkloadCall): Message {
+  const random = new Stream(id, "request");
+  const key = random.int(10) < 9 ? `hot${random.int(3)}` : `k${random.int(100)}`;
+  const isPut = id === 1 || random.int(2) === 0;
+  return isPut ? { type: "Put", id, key, value: `v${id}`.padEnd(1000, ".") } : { type: "Get", id, key };
+}
+
 const put: CostWorkload<Exercise, Message> = {
   ...createWorkload(false),
   operation: "Put",
   targets: [
-    { heading: "Target 1: Reserve counters", limits: { "alone.latencyMs": 8.5 } },
-    { heading: "Target 2: Group commit", limits: { "capacity.perSecond": 500 } },
-    { heading: "Target 3: Hedged requests", limits: { "alone.messages": 6, "slow.p99Ms": 20 } },
+    { heading: "Target 1: A faster lone Put", file: "replica.ts", limits: { "alone.latencyMs": 8.5 } },
+    { heading: "Target 2: 500 Puts a second", file: "replica.ts", limits: { "capacity.perSecond": 500 } },
+    {
+      heading: "Target 3: Fewer messages, and a shorter tail",
+      file: "replica.ts",
+      limits: { "alone.messages": 6, "slow.p99Ms": 20 },
+    },
   ],
+  openProblem: {
+    heading: "Open problem: Hot keys",
+    file: "replica.ts",
+    bestPerSecond: 1800,
+    changes: {
+      createRequest: createHotRequest,
+      createCluster() {
+        const { nodes, invariants = [] } = createWorkload(false).createCluster();
+        return { nodes, invariants: [...invariants, new ShortcutMonitor()] };
+      },
+    },
+  },
   createRequest: ({ id }) => ({ type: "Put", id, key: `k${id % 100}`, value: `v${id}` }),
 };
 

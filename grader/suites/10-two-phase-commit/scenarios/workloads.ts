@@ -1,8 +1,10 @@
 /* The workloads whose costs a passing part shows. */
 import type { Cluster, CostWorkload } from "#lib/nemesis";
-import { app, type Context, type Node, type NodeId } from "#lib/sim";
+import { app, type Context, type Invariant, type Node, type NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/10-two-phase-commit";
 import { initialBalance, timeouts } from "./bank.ts";
+import { checkCommitClaims } from "./claims.ts";
+import { DecisionMonitor } from "./decision-monitor.ts";
 import type { Message } from "./invariants.ts";
 
 /** A transfer reuses an account only long after its last one has finished, so none meets a lock. */
@@ -48,11 +50,12 @@ const forgetfulParticipant: Node<Message> = {
 function createWorkload(
   operation: string,
   nodes: Cluster<Exercise>["nodes"],
+  createInvariants = (): Invariant[] => [],
 ): CostWorkload<Exercise, Message> {
   return {
     operation,
     server: "c",
-    createCluster: () => ({ nodes }),
+    createCluster: () => ({ nodes, invariants: createInvariants() }),
     createRequest({ id }) {
       const requestId = `t${id}`;
       const add = (prefix: string, amount: number) => [
@@ -84,19 +87,28 @@ export const workloads = {
     note: "These participants don't sync.",
   },
   transfer: {
-    ...createWorkload("transfer between two participants", {
-      c: createCoordinator,
-      p1: createParticipant("a"),
-      p2: createParticipant("b"),
-    }),
+    ...createWorkload(
+      "transfer between two participants",
+      {
+        c: createCoordinator,
+        p1: createParticipant("a"),
+        p2: createParticipant("b"),
+      },
+      () => [checkCommitClaims(["c", "p1", "p2"]), new DecisionMonitor()],
+    ),
     busy: { perSecond: 200, measure: "syncs" },
     targets: [
-      { heading: "Target 1: Group commit", limits: { "capacity.perSecond": 400 } },
       {
-        heading: "Target 2: Hold only what must wait",
+        heading: "Target 1: 400 transfers a second",
+        file: "participant.ts",
+        limits: { "capacity.perSecond": 400 },
+      },
+      {
+        heading: "Target 2: Fast when busy and when quiet",
+        file: "coordinator.ts",
         limits: { "capacity.perSecond": 700, "alone.latencyMs": 7.5 },
       },
-      { heading: "Target 3: Lazy commit records", limits: { "busy.syncs": 3.2 } },
+      { heading: "Target 3: Fewer syncs", file: "participant.ts", limits: { "busy.syncs": 3.2 } },
     ],
   },
 } satisfies { [key: string]: CostWorkload<Exercise, Message> };
