@@ -160,8 +160,8 @@ function adoptUnprefixedKeys(): void {
 }
 
 try {
-  if (isPage && localStorage.getItem(versionKey) === null) {
-    if (bookPrefix !== "") adoptUnprefixedKeys();
+  if (isPage && Number(localStorage.getItem(versionKey)) < workFormatVersion) {
+    if (bookPrefix !== "" && localStorage.getItem(versionKey) === null) adoptUnprefixedKeys();
     if (unstored.size === 0) localStorage.setItem(versionKey, String(workFormatVersion));
   }
 } catch {

@@ -317,7 +317,7 @@ describe("work as people bring it", () => {
       [zip({ [`a/${add}`]: "// a", [`b/${add}`]: "// b" }), "has work in both a/ and b/"],
       [zip({ "exercises/91-unknown/add.ts": "" }), "this workbook doesn't have that chapter"],
       [zip({ "essay.docx": "" }), "Left out essay.docx"],
-      [zip({ ...packed, ".workbook/archived-progress.json": '{"version":3}' }), "is from a newer release"],
+      [zip({ ...packed, ".workbook/archived-progress.json": '{"version":99}' }), "is from a newer release"],
     ] as const)
       await expect(unpack(bytes)).rejects.toThrow(reason);
     await expect(unpackArchive(target, join(scratch, "missing"))).rejects.toThrow(

@@ -1,8 +1,11 @@
 /* Measures what passing parts cost. A part's result has been printed by then, so this can't delay it. */
+import { fingerprintPart } from "#engine/compiler/part-code.ts";
 import { resolveOverlay } from "#engine/compiler/resolve-target.ts";
+import { listPartFiles } from "#engine/course/rubric.ts";
 import { readLearnerCode } from "#engine/progress/learner-progress.ts";
+import { updateProgress } from "#engine/progress/progress-file.ts";
 import { runMeasurement } from "#engine/replay/costs/run-measurement.ts";
-import type { PartCosts } from "#engine/report/cost-figures.ts";
+import { type PartCosts, toSavedFigures } from "#engine/report/cost-figures.ts";
 import { formatCosts } from "#engine/report/cost-text.ts";
 import type { Grader } from "#engine/runner/grader.ts";
 import { listReplacedLayers } from "#engine/runner/layer-findings.ts";
@@ -22,11 +25,18 @@ export async function measurePart(
   const { workload } = part.rubric;
   if (part.status !== "passed" || workload === undefined) return undefined;
   // After a save, the figures wouldn't be those of the code that passed.
-  if (code && code.get(slug)?.textHash !== readLearnerCode(root, slug).textHash) return undefined;
+  const graded = code?.get(slug);
+  if (graded && graded.textHash !== readLearnerCode(root, slug).textHash) return undefined;
   const cache = memory === "none" ? undefined : new ResultCache(root, memory === "fresh");
   const replacedLayers = listReplacedLayers(part);
   const overlay = resolveOverlay(root, slug, against);
   const costs = await runMeasurement(grader, { slug, workload }, { overlay, replacedLayers, cache, signal });
+  // A save during the measurement may have been compiled instead.
+  if (graded && graded.textHash === readLearnerCode(root, slug).textHash && !("problem" in costs)) {
+    const { part: id } = part.rubric;
+    const { fingerprint } = fingerprintPart(graded, id, listPartFiles(part.rubric));
+    await updateProgress(root, { type: "measured", part: id, fingerprint, figures: toSavedFigures(costs) });
+  }
   return { costs, lines: ["", ...formatCosts(slug, costs, { replacedLayers, against, trust })] };
 }
 

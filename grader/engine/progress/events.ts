@@ -3,7 +3,7 @@ import type { HintedFailure, StepChoice } from "../course/hints.ts";
 import { findLatestPart, getChapterNumber, type PathChoice } from "../course/learning-path.ts";
 import { omitSkips, type SkippedStep } from "../skip/skipped-steps.ts";
 import { keepBackups, mergeRecords, setAside } from "./merge-records.ts";
-import { type ProgressRecord, parseProgress, type SavedResult } from "./record.ts";
+import { type ProgressRecord, parseProgress, type SavedFigures, type SavedResult } from "./record.ts";
 import { nextReview } from "./reviews.ts";
 
 /** A part's verdict, reduced to what progress needs. Whoever records it adds the `code`, which a verdict doesn't have. */
@@ -23,6 +23,7 @@ export type LearnerEvent = {
   | { type: "graded"; summaries: readonly PartSummary[]; timeMs: number }
   | { type: "step-passed" | "step-edited"; part: string; step: number }
   | { type: "suspects-ranked"; part: string; suspects: HintedFailure["suspects"] }
+  | { type: "measured"; part: string; fingerprint: number; figures: Omit<SavedFigures, "timeMs"> }
   | { type: "hint-revealed"; id: string; key: string }
   | { type: "skip-offered"; part: string; offer: string }
   | { type: "skipped" | "skip-undone"; skip: SkippedStep }
@@ -78,6 +79,9 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
       break;
     case "suspects-ranked":
       setSuspects(draft, event.part, event.suspects);
+      break;
+    case "measured":
+      draft.figures[`${event.part}/${event.fingerprint}`] = { ...event.figures, timeMs };
       break;
     case "hint-revealed":
       draft.hints[event.id] = [...new Set([...(draft.hints[event.id] ?? []), event.key])];

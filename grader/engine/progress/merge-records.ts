@@ -57,6 +57,8 @@ export function mergeRecords(draft: ProgressRecord, other: ProgressRecord): void
     if (twin && isBetter(twin, latest)) draft.results[part] = twin;
     delete draft.otherResults[key];
   }
+  for (const [key, figures] of Object.entries(other.figures))
+    if (figures.timeMs > (draft.figures[key]?.timeMs ?? -1)) draft.figures[key] = figures;
   for (const [id, keys] of Object.entries(other.hints))
     hints[id] = [...new Set([...(hints[id] ?? []), ...keys])];
   for (const [id, { fewestMoves, ...check }] of Object.entries(other.puzzles)) {

@@ -27,6 +27,7 @@ const history: LearnerEvent[] = [
   { type: "step-edited", part: "01.4", step: 2 },
   { type: "hint-revealed", id: "01.2", key: "question 6" },
   { type: "skipped", skip: { part: "08.1", step: 1, replaced: { "lamport.ts": 7 } } },
+  { type: "measured", part: "01.1", fingerprint: 1, figures: { values: { "alone.syncs": 1 }, curve: [] } },
   { type: "path-chosen", choice: "whole" },
   { type: "section-read", id: "01-first-node/recap", sectionCount: 9 },
   { type: "predicted", id: "01-first-node/Why?", answer: "Because" },

@@ -5,6 +5,7 @@ import { pathChoicePattern } from "../course/learning-path.ts";
 import { parseSkips } from "../skip/skipped-steps.ts";
 
 const partPattern = /^\d\d\.\d+$/;
+const versionPattern = /^\d\d\.\d+\/-?\d+$/;
 const puzzlePattern = /^\d\d\/[\w-]+$/;
 const matching = (pattern: RegExp) => v.string().assert((text) => pattern.test(text));
 const count = v.number().assert((value) => Number.isSafeInteger(value) && value >= 0);
@@ -99,6 +100,16 @@ const repair = v.object({
   timeMs: count.optional(),
 });
 
+/** What one version of a part's code costs. See `WorkloadCosts`. */
+const figures = v.object({
+  values: v.record(v.number()),
+  curve: v.array(v.object({ perSecond: v.number(), latencyMs: v.number() })),
+  /** The number of targets that it reaches. It is absent if the part has none. */
+  reachedCount: count.optional(),
+  /** When it was last measured. */
+  timeMs: count,
+});
+
 /** The pattern of each table's keys, and the type of its entries. No pattern admits a name such as "__proto__". */
 const tables = {
   /** Each part's latest verdict. */
@@ -107,7 +118,9 @@ const tables = {
    * The results of other versions of the code, which count again when that code comes back: every pass, and whatever an
    * import brought or displaced. They are keyed by "PART/FINGERPRINT".
    */
-  otherResults: [/^\d\d\.\d+\/-?\d+$/, result],
+  otherResults: [versionPattern, result],
+  /** The figures of each version of the code that has passed and been measured, also by "PART/FINGERPRINT". */
+  figures: [versionPattern, figures],
   /** Where the learner is in each part's lesson. */
   places: [partPattern, place],
   /** The keys of the revealed hints, by part or puzzle. */
@@ -144,6 +157,9 @@ export type ProgressRecord = {
 
 /** What is remembered about a part's latest verdict. */
 export type SavedResult = ProgressRecord["results"][string];
+
+/** What is remembered about the costs of one version of a part's code. */
+export type SavedFigures = ProgressRecord["figures"][string];
 
 const isObject = (value: unknown): value is { [key: string]: unknown } =>
   typeof value === "object" && value !== null && !Array.isArray(value);

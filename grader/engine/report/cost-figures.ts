@@ -49,4 +49,13 @@ export interface MeasuredCosts {
 /** A part's costs, or the reason why it has none. Neither affects its points. */
 export type PartCosts = MeasuredCosts | { readonly problem: string };
 
+/** Returns what the record of progress keeps of a measurement. */
+export function toSavedFigures({ figures, curves, targets }: MeasuredCosts) {
+  return {
+    values: Object.fromEntries(figures.map((figure) => [getFigureId(figure), figure.yours])),
+    curve: curves.yours,
+    ...(targets.length > 0 && { reachedCount: targets.filter(({ isReached }) => isReached).length }),
+  };
+}
+
 export const getFigureId = ({ load, measure }: CostFigure) => `${load}.${measure}` as CostFigureId;

@@ -1,6 +1,7 @@
 /* Puts a part's costs into words, for the terminal and the book. */
 import type { CostFigureId } from "#lib/nemesis";
-import { formatNumber } from "#lib/text";
+import { formatNumber, pluralize } from "#lib/text";
+import type { SavedFigures } from "../progress/record.ts";
 import { getFigureId, limitMs, type MeasuredCosts, overloadMs } from "./cost-figures.ts";
 
 /** Says why a part that passes has no figures. */
@@ -45,6 +46,13 @@ export function describeLimits({ limits }: MeasuredCosts["targets"][number], cos
       `${labelFigure(id, costs)}: at ${id === "capacity.perSecond" ? "least" : "most"} ${formatFigure(id, limit)}.`,
   );
   return sentences.join(" ");
+}
+
+/** Sums up the figures that are on record for some code, as in "4.8 ms, 300/s, 1 target". */
+export function summarizeFigures({ values, reachedCount }: SavedFigures): string {
+  const ids = (["alone.latencyMs", "capacity.perSecond"] as const).filter((id) => id in values);
+  const targets = reachedCount === undefined ? [] : [pluralize(reachedCount, "target")];
+  return [...ids.map((id) => formatFigure(id, values[id] as number)), ...targets].join(", ");
 }
 
 /** Says how many targets have been reached. */

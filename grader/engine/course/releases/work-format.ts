@@ -5,7 +5,7 @@ import { UsageError } from "#support/usage-error.ts";
  * record of progress. Raise it whenever this release would drop or misread something that a later one stores.
  * Releases up to 2.2.1 wrote none, which counts as 1.
  */
-export const workFormatVersion = 2;
+export const workFormatVersion = 3;
 
 /** Returns whether this release can read what has a stored version, and write it back whole. */
 export const isKnownVersion = (version: unknown = 1): boolean => Number(version) <= workFormatVersion;
