@@ -236,11 +236,10 @@ const actions: { [name: string]: (learner: Learner, choice: number) => unknown }
   },
   async "append elsewhere"(learner) {
     await learner.sync();
-    const conflicts = new Map(learner.saver.conflicts);
     learner.staleBuffer = `${learner.place.read()}// Line ${++learner.count}.\n`;
     await learner.writeElsewhere(learner.staleBuffer);
     await learner.sync();
-    expect(learner.saver.conflicts).toEqual(conflicts);
+    expect(learner.saver.conflicts.has(file)).toBe(true);
   },
   "save a stale buffer": (learner) => learner.writeElsewhere(setNumber(learner.staleBuffer, ++learner.count)),
   async "type, and overwrite that while the book is closed"(learner) {
@@ -280,8 +279,7 @@ const actions: { [name: string]: (learner: Learner, choice: number) => unknown }
     await learner.openPage();
     await learner.sync();
     if (typed) expect((await learner.listVersions()).map(getNumber)).toContain(getNumber(typed));
-    if (conflict && getNumber(conflict) !== getNumber(learner.shown))
-      expect(learner.saver.conflicts.has(file)).toBe(true);
+    if (conflict) expect(await learner.listVersions()).toContain(conflict);
   },
   "stop the server": (learner) => Object.assign(learner.place.server, { isRunning: false }),
   async grade(learner) {

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { readFiles } from "#engine/compiler/compile-folder.ts";
 import { findTarget } from "#engine/compiler/targets.ts";
-import { findBackup } from "#engine/course/backups/backup-store.ts";
+import { findBackup, readBackups } from "#engine/course/backups/backup-store.ts";
 import { replaceFiles } from "#engine/course/backups/learner-files.ts";
 import { loadRubric, readPristineStubs } from "#engine/course/chapters.ts";
 import { type HintedEdit, type StepChoice, withheldEdit } from "#engine/course/hints.ts";
@@ -16,11 +16,17 @@ import { getPartState, listSavedHints } from "#engine/progress/part-state.ts";
 import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { planSkip } from "#engine/skip/plan-skip.ts";
 import { readChapterSteps } from "#engine/skip/read-steps.ts";
-import { createSkip, findLaterSkip, formatMissingBackup, formatStep } from "#engine/skip/skipped-steps.ts";
+import {
+  createSkip,
+  findLaterSkip,
+  findSkipBackup,
+  formatMissingBackup,
+  formatSkipReason,
+  formatStep,
+} from "#engine/skip/skipped-steps.ts";
 import { describeEdit, type EditLine } from "#engine/skip/step-edit.ts";
-import { hashString } from "#lib/random";
 import { joinWords } from "#lib/text";
-import { decodeText } from "#support/decode-text.ts";
+import { decodeLosslessly } from "#support/decode-text.ts";
 import { displayPath, isFolder } from "#support/files.ts";
 import { cyan, green, red } from "#support/style.ts";
 import { UsageError } from "#support/usage-error.ts";
@@ -34,7 +40,7 @@ async function prepareSkip(root: string, part: string, step: StepChoice) {
   const steps = readChapterSteps(root, await loadRubric(root, slug));
   if (!steps) return undefined;
   const theirs = Object.fromEntries(
-    readFiles([exercisePath(root, slug)]).map(({ file, text }) => [file, text]),
+    readFiles([exercisePath(root, slug)], decodeLosslessly).map(({ file, text }) => [file, text]),
   );
   const score = listCheckedScores(root).find((each) => each.part === part);
   const isFailing = getPartState(score) === "started" && !score?.change;
@@ -96,7 +102,7 @@ export async function skipStep(root: string, rubric: PartRubric): Promise<string
   const name = formatStep({ part, step });
   const paths = new Map([...texts].map(([file, text]) => [toExercisePath(slug, file), text]));
   const warning = await confirmReplacing(root, paths, askInTerminal);
-  const folder = replaceFiles(root, paths, `before skipping ${name}`);
+  const folder = replaceFiles(root, paths, formatSkipReason({ part, step }));
   await updateProgress(root, {
     type: "skipped",
     skip: createSkip({ part, step }, texts.keys(), theirs, steps.stubs),
@@ -130,11 +136,11 @@ export async function undoSkip(root: string, part: string): Promise<string[]> {
     const content =
       hash === null
         ? readPristineStubs(root, slug)[file]
-        : findBackup(root, path, (text) => hashString(text) === hash);
+        : findBackup(root, path, findSkipBackup(skip, file, readBackups(root, path))?.checksum);
     if (content === undefined) throw new UsageError(formatMissingBackup(skip, file));
     return [path, content] as const;
   });
-  const texts = contents.map(([path, content]) => [path, decodeText(Buffer.from(content))] as const);
+  const texts = contents.map(([path, content]) => [path, decodeLosslessly(Buffer.from(content))] as const);
   const warning = await confirmReplacing(root, new Map(texts), askInTerminal);
   const folder = replaceFiles(root, new Map(contents), "before the undo");
   await updateProgress(root, { type: "skip-undone", skip });

@@ -15,7 +15,7 @@ export const loadStubs = async (slug: string): Promise<FileContents> =>
 /** Reads the code that this browser has saved for a chapter and its layers. */
 export async function readSavedCode(slug: string): Promise<FileContents> {
   const read = async (chapter: string) =>
-    await createBrowserStorage(chapter, await loadStubs(chapter)).read();
+    (await createBrowserStorage(chapter, await loadStubs(chapter)).read()).texts;
   const layers = listLayerSlugs(slug).map(async (layer) => toLayerFiles(layer, await read(layer)));
   return Object.assign({}, ...(await Promise.all([read(slug), ...layers])));
 }

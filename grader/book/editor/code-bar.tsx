@@ -33,7 +33,7 @@ export function CodeBar(model: WorkbenchModel) {
             </button>
           ))}
         </div>
-        {!workspace.files.includes(file) && <span>Read-only</span>}
+        {!workspace.isEditable(file) && <span>Read-only</span>}
         {origin && (
           <button type="button" class="plain" aria-label={`Back to ${origin.file}`} onClick={navigation.back}>
             ← Back

@@ -22,7 +22,7 @@ import type { EditorTypeError } from "./language/service.ts";
 import { lineMarks, setLineMarks } from "./line-marks.ts";
 import { ruleFolding } from "./steps/step-view.ts";
 import { tabKey } from "./tab-key.ts";
-import { applyOutsideText, undoHistory } from "./undo-history.ts";
+import { applyOutsideText, clearUndoHistory, undoHistory } from "./undo-history.ts";
 
 /** The label of the keyboard shortcut for grading on this platform. */
 export const gradeShortcut = `${isApple ? "⌘" : "Ctrl+"}Enter`;
@@ -117,6 +117,12 @@ export class CodeEditor {
     }
     this.#options.onTypeErrors(undefined);
     this.checkTypes();
+  }
+
+  /** Ends a file's Undo and Redo. If the file isn't open, it may have its old text again by the time that it is. */
+  endUndo(file: string): void {
+    const state = this.#states.get(file);
+    if (state && file !== this.#file) this.#states.set(file, state.update(clearUndoHistory()).state);
   }
 
   /** Replaces the grader's error markers in the current file. */

@@ -1,6 +1,6 @@
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { SubmissionSource } from "#engine/compiler/submission.ts";
-import { findCodePass, selectPassedFiles } from "#engine/course/backups/passed-code.ts";
+import { findCodePass } from "#engine/course/backups/passed-code.ts";
 import { listStepHeadings, type PartRubric, type Rubric } from "#engine/course/rubric.ts";
 import type { PartSummary } from "#engine/progress/events.ts";
 import type { FailureReport } from "#engine/replay/failure-report.ts";
@@ -14,7 +14,7 @@ import { updateProgress } from "../client/progress-store.ts";
 import { CodeEditor } from "./code-mirror.ts";
 import { warmUp } from "./grading/browser-workers.ts";
 import { rememberLayerPart } from "./grading/chapters.ts";
-import { fingerprintParts, recordGrading } from "./grading/graded-code.ts";
+import { fingerprintParts, readOwnCode, recordGrading } from "./grading/graded-code.ts";
 import type { GradingResult, GradingState } from "./grading/request.ts";
 import { grade, stopGrading } from "./grading/runner.ts";
 import {
@@ -30,9 +30,7 @@ import { LanguageClient, type LanguageStatus } from "./language/client.ts";
 import type { EditorTypeError } from "./language/service.ts";
 import type { EditorNavigation } from "./navigation.ts";
 import { listenForShortcuts } from "./shortcuts.ts";
-import type { FileContents } from "./storage/file-storage.ts";
 import type { WorkspaceFiles } from "./storage/workspace-files.ts";
-import { clearUndoHistory } from "./undo-history.ts";
 
 /** The file that defines a chapter's types. The editor shows it read-only. */
 export const protocolFile = "protocol.ts";
@@ -71,8 +69,9 @@ export function useGrading(
     const blockingTest = readBlockingTest([current, ...parts]);
     const savedSteps = countSavedSteps(rubric);
     setStepsBefore(savedSteps);
-    const savePass = createPassSaver(workspace, rubric, texts, savedSteps);
-    const record = createRecorder(fingerprintParts(workspace, parts), timeMs, savePass);
+    const fingerprints = fingerprintParts(workspace, parts);
+    const savePass = createPassSaver(workspace, fingerprints, savedSteps);
+    const record = createRecorder(fingerprints, timeMs, savePass);
     let progress = parts.map((part): PartProgress => ({ rubric: part, outcomes: new Map() }));
     let explained: GradingResult | undefined;
     onStart(parts);
@@ -150,23 +149,24 @@ function countSavedSteps({ parts }: Rubric): { readonly [part: string]: number }
   );
 }
 
-type PassSaver = (summary: Pick<PartSummary, "part" | "status" | "passedSteps">) => void;
+type PassSaver = (summary: Pick<PartSummary, "part" | "status" | "passedSteps" | "code">) => void;
 
-/** Returns a function that backs up the graded texts if a result is a pass. */
+/** Returns a function that backs up the code as it is now, if a result is a pass. */
 function createPassSaver(
   workspace: WorkspaceFiles,
-  rubric: Rubric,
-  texts: FileContents,
+  fingerprints: ReturnType<typeof fingerprintParts>,
   stepsBefore: { readonly [part: string]: number },
 ): PassSaver {
+  const texts = readOwnCode(workspace);
+  const allFiles = workspace.files;
   // The results of one grading supersede each other, so they must be saved in order.
   let saving = Promise.resolve();
   return (summary) => {
     const pass = findCodePass(summary, stepsBefore[summary.part]);
-    const part = rubric.parts.find((each) => each.part === summary.part);
-    if (!pass || !part) return;
-    const entries = selectPassedFiles(rubric, part, Object.keys(texts)).map((file) => [file, texts[file]]);
-    saving = saving.then(() => workspace.savePass(Object.fromEntries(entries), pass));
+    if (!pass) return;
+    saving = saving.then(async () =>
+      workspace.savePass(texts, (await fingerprints)[pass.part]?.neededFiles ?? allFiles, pass),
+    );
   };
 }
 
@@ -228,8 +228,7 @@ export function useCodeEditor(
   const showOpenFile = () => {
     const { place, references } = latest.current.navigation;
     const text = references[place.file] ?? workspace.text(place.file);
-    editor.current?.show(place.file, text, !workspace.files.includes(place.file));
-    if (workspace.replaced.delete(place.file) && editor.current) clearUndoHistory(editor.current.view);
+    editor.current?.show(place.file, text, !workspace.isEditable(place.file));
   };
   const reload = () => {
     rerender();
@@ -252,7 +251,10 @@ export function useCodeEditor(
       onBack: () => latest.current.navigation.back(),
       onDefinition: (definition, origin) => latest.current.navigation.jump(definition, origin),
     });
-    workspace.onExternalChange(reload);
+    workspace.onExternalChange((file) => {
+      editor.current?.endUndo(file);
+      reload();
+    });
     // The compilers are large downloads, which someone who is only reading doesn't need.
     const startWorkers = () => {
       warmUp({ source: workspace.toSource(), lineTracking: workspace.lineTracking });

@@ -7,7 +7,7 @@ import { Comparison } from "./results/comparison.tsx";
 import { CostPanel, CostRunView } from "./results/costs.tsx";
 import { ResultsPane } from "./results/results-pane.tsx";
 import { SkipChanges, SkipNotice } from "./results/skip.tsx";
-import { FileHistory } from "./storage/history.tsx";
+import { FileHistory, OutsideChange } from "./storage/history.tsx";
 import { useTakeoverSlot } from "./takeover/use-takeover-slot.tsx";
 import type { PanelName, WorkbenchModel } from "./use-workbench.ts";
 
@@ -18,6 +18,7 @@ const titles: { readonly [name in PanelName]: string } = {
   comparison: "Your code and ours",
   skip: "What changed",
   history: "History",
+  "outside-change": "Changed elsewhere",
   costs: "What it costs",
   "cost-run": "The run behind the figure",
 };
@@ -101,6 +102,7 @@ export function Panel(model: WorkbenchModel) {
         )}
         {panel === "skip" && <SkipChanges workspace={workspace} part={part} />}
         {panel === "history" && <FileHistory key={model.file} {...model} />}
+        {panel === "outside-change" && <OutsideChange {...model} />}
         {panel === "comparison" && <Comparison workspace={workspace} part={part.part} />}
       </section>
     </div>

@@ -1,225 +1,281 @@
-/* Edits one file on disk from the workbench's editor and from another, with the real history, saves and conflicts. */
+/* Edits one file on disk from the workbench's editor and from another, with the real undo history, saver and server. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { isolateHistory, redo, undo } from "@codemirror/commands";
 import { EditorState, type Transaction, type TransactionSpec } from "@codemirror/state";
 import * as fc from "fast-check";
-import { expect, inject, test } from "vitest";
-import {
-  readConflicts,
-  readExercise,
-  saveFromBook,
-  writeConflict,
-} from "#engine/course/backups/learner-files.ts";
-import { isOverwritten, parseConflict } from "#engine/course/backups/overwritten.ts";
+import { afterEach, beforeEach, expect, inject, test, vi } from "vitest";
+import { createLocalApi } from "#book/server/local-api.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { createTestFolder } from "#support/test-folder.ts";
-import { listTextChanges } from "./text-changes.ts";
+import { FileSaver } from "./storage/file-saver.ts";
+import { createFolderStorage } from "./storage/file-storage.ts";
+import { arrangeHistory } from "./storage/history-rows.ts";
 import { applyOutsideText, undoHistory } from "./undo-history.ts";
 
 const slug = "90-counter";
-const path = `exercises/${slug}/add.ts`;
-const stub = "// Adds.\nexport function add() {\n  start();\n}\n";
-const options = { seed: inject("baseSeed"), numRuns: inject("tier") === "full" ? 1000 : 60 };
+const file = "add.ts";
+const stub = "// Adds.\nexport function add() {\n  start();\n\n  sync();\n}\n";
+const options = { seed: inject("baseSeed"), numRuns: inject("tier") === "full" ? 500 : 40 };
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  vi.stubGlobal("localStorage", Object.create({ getItem: () => null, setItem() {}, removeItem() {} }));
+  vi.stubGlobal("document", { addEventListener() {} });
+  for (const name of ["addEventListener", "dispatchEvent"]) vi.stubGlobal(name, () => true);
+  vi.stubGlobal("reportError", (error: Error) => expect.soft(error).toBeUndefined());
+});
+afterEach(() => {
+  vi.unstubAllGlobals();
+  vi.useRealTimers();
+});
 
 class Workbench {
   readonly root = createTestFolder();
-  state = EditorState.create({ doc: stub, extensions: undoHistory });
+  readonly path = join(this.root, "exercises", slug, file);
+  readonly storage = createFolderStorage(slug);
+  state = EditorState.create({ extensions: undoHistory });
+  saver!: FileSaver;
+  /** Every text that either editor has displayed. */
+  readonly seen = new Set<string>();
+  #refresh = () => {};
 
-  constructor() {
-    writeFileAtomic(join(this.root, path), stub);
+  static async open(content: string | Buffer = stub): Promise<Workbench> {
+    const book = new Workbench();
+    writeFileAtomic(book.path, content);
+    vi.stubGlobal("fetch", async (url: string, { method = "GET", body = "" } = {}) => {
+      const request = Object.assign(Readable.from([body]), {
+        url: url.slice(1),
+        method,
+        headers: { origin: "" },
+      });
+      let reply: string | undefined;
+      const response = { setHeader() {}, end: (text: string) => (reply = text) };
+      for (const middleware of createLocalApi(book.root))
+        await middleware(request as never, response as never, (error) => expect.soft(error).toBeUndefined());
+      return new Response(reply);
+    });
+    await book.reload();
+    return book;
+  }
+
+  async reload(): Promise<void> {
+    const show = () => {
+      applyOutsideText(this, this.saver.texts[file] ?? "");
+      this.seen.add(this.shown);
+    };
+    const storage = { ...this.storage, onChange: (listener: () => void) => (this.#refresh = listener) };
+    this.saver = new FileSaver(slug, storage, (changed) => changed && show());
+    await this.saver.start();
+    show();
   }
 
   get disk(): string {
-    return readFileSync(join(this.root, path), "utf8");
+    return readFileSync(this.path, "utf8");
   }
 
-  get isWarned(): boolean {
-    const conflict = readConflicts(this.root, slug)["add.ts"];
-    const isTrue = conflict !== undefined && isOverwritten(parseConflict(conflict), this.disk);
-    // As `FileSaver` does.
-    if (!isTrue) writeConflict(this.root, path, undefined);
-    return isTrue;
+  get shown(): string {
+    return this.state.doc.toString();
   }
 
   dispatch(spec: TransactionSpec): void {
     this.state = this.state.update(spec).state;
   }
 
-  save = ({ startState, state }: Transaction): void => {
-    this.state = state;
-    saveFromBook(this.root, path, state.doc.toString(), startState.doc.toString());
-  };
+  #save(transaction: Transaction, isUndo: boolean): void {
+    this.state = transaction.state;
+    this.seen.add(this.shown);
+    this.saver.edit(file, this.shown, isUndo);
+  }
 
-  /** Types a line, either with Enter at the end of another or at the start of one. */
-  type(line: string, choice: number, isEnterFirst: boolean): void {
-    const { from, to } = this.state.doc.line(1 + (choice % (this.state.doc.lines - 1)));
-    const changes = isEnterFirst ? { from: to, insert: `\n${line}` } : { from, insert: `${line}\n` };
-    this.save(
-      this.state.update({ changes, userEvent: "input.type", annotations: isolateHistory.of("full") }),
-    );
+  type(insert: string, from: number, to = from): void {
+    const changes = { from, to, insert };
+    this.#save(this.state.update({ changes, annotations: isolateHistory.of("full") }), false);
   }
 
   run(command: typeof undo): boolean {
-    return command({ state: this.state, dispatch: this.save });
+    return command({ state: this.state, dispatch: (transaction) => this.#save(transaction, true) });
   }
 
-  saveElsewhere(text: string): void {
-    writeFileSync(join(this.root, path), text);
-    applyOutsideText(this, readExercise(this.root, path) ?? "");
-    expect(this.state.doc.toString()).toBe(text);
+  async sync(): Promise<void> {
+    this.#refresh();
+    // A merge needs a second save.
+    for (let i = 0; i < 2; i++) await this.saver.flush();
+  }
+
+  async saveElsewhere(content: string | Buffer): Promise<void> {
+    writeFileSync(this.path, content);
+    await this.sync();
   }
 }
 
-const word = fc.stringMatching(/^[a-z]{3,8}$/);
-const forms = [
-  (name: string, arg: string) => `  ${name}('${arg}', 10)`,
-  (name: string, arg: string) => `  // ${name} ${arg}`,
-  (name: string, arg: string) => `    const ${name} = ${arg}.length;`,
-  (name: string) => `  return ${name};`,
-];
-const steps = <Kind extends string>(...kinds: Kind[]) =>
-  fc.array(
-    fc.record({
-      kind: fc.constantFrom(...kinds),
-      choice: fc.nat(50),
-      form: fc.constantFrom(...forms),
-      name: word,
-      arg: word,
-    }),
-    { maxLength: 12, size: "max" },
-  );
-
-/** Changes the quotes and the indentation, adds semicolons, and wraps the calls. */
-const format = (text: string) =>
-  text
-    .replace(/^ +(\w+)\('(\w+)', (\d+)\)$/gm, (_, name, arg, n) =>
-      name.length > 10 ? `  ${name}(\n    "${arg}",\n    ${n},\n  );` : `  ${name}("${arg}", ${n});`,
-    )
-    .replace(/^ +const/gm, "  const");
-const insertLine = (text: string, line: string, choice: number) => {
-  const lines = text.split("\n");
-  return lines.toSpliced(choice % lines.length, 0, line).join("\n");
-};
-const listLines = (text: string) =>
-  format(text)
-    .split("\n")
-    .filter((line) => line.trim() !== "");
-/** A line can't go into the middle of a wrapped call. */
-const isWrapped = (text: string) => text.includes("(\n");
-
-test("Undo takes back the typing from the file, newest first, and leaves every line of the other editor's", async () => {
-  const property = fc.property(steps("type", "add", "format"), fc.boolean(), (session, isEnterFirst) => {
-    const book = new Workbench();
-    const typed: string[] = [];
-    for (const [i, { kind, choice, form, name, arg }] of session.entries()) {
-      if (kind === "format") book.saveElsewhere(format(book.disk));
-      else if (isWrapped(book.disk)) continue;
-      else if (kind === "add")
-        book.saveElsewhere(insertLine(book.disk, form(`their${name}${i}`, arg), choice));
-      else {
-        typed.push(form(`my${name}${i}`, arg));
-        book.type(typed.at(-1) as string, choice, isEnterFirst);
-      }
-      expect(book.isWarned).toBe(false);
-    }
-    const whole = book.disk;
-    for (const line of typed.toReversed()) {
-      const expected = listLines(book.disk)
-        .join("\n")
-        .concat("\n")
-        .replace(`${format(line)}\n`, "");
-      book.run(undo);
-      expect(listLines(book.disk)).toEqual(listLines(expected));
-    }
-    expect(book.run(undo)).toBe(false);
-    while (book.run(redo));
-    expect(listLines(book.disk).sort()).toEqual(listLines(whole).sort());
-  });
-  await fc.assert(property, options);
-});
-
-test("the book warns while a stale buffer has dropped some typing, and never about an edit of the current file", async () => {
-  const property = fc.property(steps("type", "add", "change", "format", "overwrite"), (session) => {
-    const book = new Workbench();
-    /** The versions that the other editor may have loaded since it last saved, apart from the current one. */
-    let buffers: string[] = [];
-    for (const [i, { kind, choice, form, name, arg }] of session.entries()) {
-      const current = book.disk;
-      const theirs = form(`their${name}${i}`, `t${arg}${i}`);
-      if (kind === "type") {
-        buffers.push(current);
-        book.type(form(`my${name}${i}`, `m${arg}${i}`), choice, false);
-        continue;
-      }
-      const stale = buffers[choice % buffers.length];
-      if (kind === "overwrite" && stale !== undefined) {
-        book.saveElsewhere(choice % 2 ? format(stale) : `${stale}note${i}();\n`);
-        expect(book.isWarned).toBe(true);
-        book.saveElsewhere(`${current}${theirs}\n`);
-      } else if (kind === "format") book.saveElsewhere(format(current));
-      else if (kind === "change")
-        book.saveElsewhere(
-          current
-            .replaceAll(" 10", ` ${choice}`)
-            .replaceAll(".length", ".size")
-            .replaceAll("return ", "return not"),
-        );
-      else book.saveElsewhere(insertLine(current, theirs, choice));
-      if (book.disk !== current) buffers = [];
-      expect(book.isWarned).toBe(false);
-    }
-  });
-  await fc.assert(property, options);
-});
-
-test("after a reset, Undo doesn't bring back the stub's line a second time", () => {
-  const book = new Workbench();
-  const from = stub.indexOf("start();");
-  book.save(book.state.update({ changes: { from, to: from + 8, insert: "return count + 1;" } }));
-  book.saveElsewhere(stub);
-  book.run(undo);
-  expect(book.disk).toBe(stub);
-});
-
-test.each(["count();", "(count);", "count,"])(
-  "Undo of a later line leaves the %s that another editor made of an earlier one",
-  (changed) => {
-    const book = new Workbench();
-    book.type("  const n = count;", 2, true);
-    book.saveElsewhere(book.disk.replace("Adds.", "Adds one."));
-    const expected = book.disk.replace("count;", changed);
-    book.type("  later();", 3, true);
-    book.saveElsewhere(book.disk.replace("count;", changed));
-    book.run(undo);
-    expect(book.disk).toBe(expected);
-  },
+const actions = fc.array(
+  fc.record({
+    kind: fc.constantFrom("type", "type", "undo", "redo", "save elsewhere", "save a stale buffer", "wait"),
+    at: fc.nat(200),
+    length: fc.nat(6),
+    text: fc.string({ unit: fc.constantFrom(..."ab1 /;\n'é"), minLength: 1, maxLength: 6 }),
+  }),
+  { maxLength: 16, size: "max" },
 );
 
-test("Undo doesn't insert deleted text a second time once a save from elsewhere has brought it back", async () => {
-  const offset = fc.nat(stub.length);
-  const property = fc.property(offset, offset, fc.boolean(), (a, b, hasTyping) => {
-    const changes = { from: Math.min(a, b), to: Math.max(a, b) };
-    fc.pre(/\w/.test(stub.slice(changes.from, changes.to)));
-    const book = new Workbench();
-    if (hasTyping) book.save(book.state.update({ changes: { from: stub.length, insert: "mine();\n" } }));
-    const whole = book.disk;
-    book.save(book.state.update({ changes, annotations: isolateHistory.of("full") }));
-    book.saveElsewhere(whole);
-    book.run(undo);
-    expect(book.disk).toBe(whole);
+test("the file only ever has a version that was seen, Undo ends at a save from elsewhere, and what that replaced comes back", async () => {
+  const property = fc.asyncProperty(actions, async (session) => {
+    const book = await Workbench.open();
+    const replaced = new Set<string>();
+    /** What Undo and Redo may show: the last text from elsewhere, and what has been typed since. */
+    let reachable = new Set([stub]);
+    for (const { kind, at, length, text } of session) {
+      const from = at % (book.shown.length + 1);
+      if (kind === "type") {
+        book.type(text, from, Math.min(book.shown.length, from + length));
+        reachable.add(book.shown);
+      } else if (kind === "undo" || kind === "redo") {
+        book.run(kind === "undo" ? undo : redo);
+        expect(reachable).toContain(book.shown);
+      } else if (kind === "wait") await book.sync();
+      else {
+        const { disk, shown } = book;
+        const buffer = kind === "save elsewhere" ? disk : ([...book.seen][at % book.seen.size] as string);
+        const theirs = buffer.slice(0, from) + text + buffer.slice(from + length);
+        if (theirs === disk || theirs === shown) continue;
+        for (const version of [disk, shown, theirs]) replaced.add(version);
+        book.seen.add(theirs);
+        await book.saveElsewhere(theirs);
+        expect([book.run(undo), book.run(redo)]).toEqual([false, false]);
+        if (shown === disk) expect(book.disk).toBe(theirs);
+        reachable = new Set([book.shown]);
+      }
+      expect(book.seen).toContain(book.disk);
+    }
+    await book.sync();
+    expect(book.disk).toBe(book.shown);
+    for (const version of replaced) {
+      const backup = (await book.storage.listBackups(file)).find(({ text }) => text === version);
+      if (backup) await book.saver.restore(file, backup, "before restoring a backup");
+      expect([book.disk, book.shown]).toEqual([version, version]);
+    }
   });
   await fc.assert(property, options);
 });
 
-test("the changes between any two texts turn one into the other", async () => {
+test("Undo doesn't comment out a line that nobody touched, and works again for later typing", async () => {
+  const book = await Workbench.open();
+  book.type("log();\n  ", stub.indexOf("sync"));
+  await book.sync();
+  const theirs = book.disk.replace("log", "// log");
+  await book.saveElsewhere(theirs);
+  book.type("later();", 0);
+  while (book.run(undo));
+  await book.sync();
+  expect(book.disk).toBe(theirs);
+});
+
+test("an Undo that meets an unnoticed save from elsewhere leaves that save as it is", async () => {
+  const book = await Workbench.open();
+  book.type("// Mine.\n", 0);
+  await book.sync();
+  book.run(undo);
+  await book.saveElsewhere(`// Mine.\n${stub}// Theirs.\n`);
+  expect(book.disk).toBe(`// Mine.\n${stub}// Theirs.\n`);
+});
+
+test("unsaved typing stays in the file if the other editor changed other lines, and is offered otherwise", async () => {
+  const book = await Workbench.open();
+  book.type("// Mine.\n", 0);
+  await book.saveElsewhere(`${stub}// Theirs.\n`);
+  expect(book.disk).toBe(`// Mine.\n${stub}// Theirs.\n`);
+  book.type("!", 3);
+  const typed = book.shown;
+  await book.saveElsewhere(stub);
+  await book.reload();
+  expect([book.disk, book.saver.conflicts.get(file)]).toEqual([stub, typed]);
+});
+
+test("any change from elsewhere is announced with the version before, until it is dismissed or that version is back", async () => {
+  const book = await Workbench.open();
+  await book.saveElsewhere(`${stub}// One.\n`);
+  expect(book.saver.conflicts.get(file)).toBe(stub);
+  book.type("// Mine.\n", 0);
+  await book.sync();
+  const typed = book.disk;
+  await book.saveElsewhere(`${typed}// Two.\n`);
+  await book.saveElsewhere(stub);
+  await book.reload();
+  expect(book.saver.conflicts.get(file)).toBe(typed);
+  await book.saveElsewhere(typed);
+  expect(book.saver.conflicts.size).toBe(0);
+  await book.saveElsewhere(stub);
+  book.saver.settle(file);
+  await book.sync();
+  expect(book.saver.conflicts.size).toBe(0);
+});
+
+test.each([
+  ["2.3", "// Mine."],
+  ["2.4", JSON.stringify({ base: stub, text: "// Mine.", stale: "", displacedBy: stub })],
+])("a conflict that release %s stored still offers its version", async (_, stored) => {
+  const book = await Workbench.open();
+  writeFileAtomic(join(book.root, ".workbook/backups/conflicts/exercises", slug, file), stored);
+  await book.reload();
+  expect(book.saver.conflicts.get(file)).toBe("// Mine.");
+});
+
+test("a file that isn't valid text keeps its bytes, and a change of one accent leaves a version to restore", async () => {
+  const [acute, grave] = ["é", "è"].map((letter) => Buffer.from(`// ${letter}\n${stub}`, "latin1")) as [
+    Buffer,
+    Buffer,
+  ];
+  const book = await Workbench.open(acute);
+  expect(Object.keys(book.saver.invalid)).toEqual([file]);
+  await book.saveElsewhere(grave);
+  const [backup] = await book.storage.listBackups(file);
+  await book.saver.restore(file, backup!, "before restoring a backup");
+  expect(readFileSync(book.path)).toEqual(acute);
+  book.type("x", 3);
+  await book.sync();
+  expect(readFileSync(book.path)).toEqual(acute);
+  await book.saveElsewhere(`// é\n${stub}`);
+  expect(book.saver.invalid).toEqual({});
+});
+
+test("the history lists each design that passed with all of its files, even a deleted one, and folds what Undo replaced", async () => {
+  const book = await Workbench.open();
+  for (const fingerprint of [1, -2])
+    for (const name of [file, "helper.ts"])
+      await book.storage.addPassedFile(name, `// ${name} ${fingerprint}`, { part: "90.1", fingerprint });
+  await book.storage.addPassedFile(file, "// Step 1.", { part: "90.1", step: 1 });
+  for (const text of ["a", "b", "c"]) book.type(text, 0);
+  do await book.sync();
+  while (book.run(undo));
+  const rows = arrangeHistory(
+    file,
+    stub,
+    await book.storage.listBackups(file),
+    await book.storage.listPasses(),
+  );
+  expect([rows.passes, rows.earlierSteps, rows.versions, rows.undone].map(({ length }) => length)).toEqual([
+    2, 1, 0, 3,
+  ]);
+  const first = rows.passes.find(({ fingerprint }) => fingerprint === 1);
+  for (const [name, backup] of Object.entries(first?.files ?? {}))
+    await book.saver.restore(name, backup, "restoring");
+  expect(book.saver.texts).toEqual({ [file]: "// add.ts 1", "helper.ts": "// helper.ts 1" });
+  expect(book.saver.conflicts.size).toBe(0);
+});
+
+test("a text from elsewhere arrives exactly, whatever the editor had", async () => {
   const text = fc.string({ unit: fc.constantFrom(..."ab \n;'(=é🙂"), maxLength: 40, size: "max" });
-  const property = fc.property(text, text, (before, after) => {
-    expect(
-      EditorState.create({ doc: before })
-        .update({ changes: listTextChanges(before, after) })
-        .newDoc.toString(),
-    ).toBe(after);
+  const property = fc.property(text, text, (doc, after) => {
+    const editor = {
+      state: EditorState.create({ doc, extensions: undoHistory }),
+      dispatch(spec: TransactionSpec) {
+        editor.state = editor.state.update(spec).state;
+      },
+    };
+    applyOutsideText(editor, after);
+    expect(editor.state.doc.toString()).toBe(after);
   });
   await fc.assert(property, { ...options, numRuns: 2000 });
 });

@@ -31,7 +31,8 @@ import { useTypeErrors } from "./type-errors.tsx";
 import { useKeyframeMarks } from "./use-keyframe-marks.ts";
 
 /** The panels that can take the lesson's place. */
-export type PanelName = "run" | "hints" | "tests" | "comparison" | "skip" | "costs" | "cost-run" | "history";
+export type PanelName =
+  "run" | "hints" | "tests" | "comparison" | "skip" | "costs" | "cost-run" | "history" | "outside-change";
 
 /** The chapter that the workbench is for. */
 export interface WorkbenchProps {

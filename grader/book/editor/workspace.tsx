@@ -70,7 +70,7 @@ function Workspace(props: WorkbenchProps) {
       <section id="code" aria-label="Code">
         {!model.panel && <WorkbenchHeading part={model.selection.part} />}
         <CodeBar {...model} />
-        <StorageNotices workspace={props.workspace} />
+        <StorageNotices {...model} />
         <div class="editor" ref={model.container} />
       </section>
       <Outcome {...model} />

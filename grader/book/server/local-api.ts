@@ -7,6 +7,8 @@ import type { Overlay } from "#engine/compiler/overlay.ts";
 import {
   findBackup,
   readBackups,
+  readBytes,
+  readPasses,
   writeBackup,
   writePassedFile,
 } from "#engine/course/backups/backup-store.ts";
@@ -24,6 +26,7 @@ import { checkAllParts } from "#engine/progress/learner-progress.ts";
 import { getProgressPath, readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
 import { hashString } from "#lib/random";
+import { decodeLosslessly, isValidText } from "#support/decode-text.ts";
 import { isFolder } from "#support/files.ts";
 import { FolderWatcher } from "#support/watch-folders.ts";
 import { toProjectPath } from "../module-paths.ts";
@@ -73,7 +76,9 @@ export function localApiPlugin(root: string): Plugin {
 
 /** Creates the middlewares through which pages read and write the learner's files. */
 export function createLocalApi(root: string): Connect.NextHandleFunction[] {
-  return [serveFiles, serveBackups, serveConflicts, serveNewTests].map((serve) => serveJson(root, serve));
+  return [serveFiles, serveBackups, serveConflicts, servePasses, serveNewTests].map((serve) =>
+    serveJson(root, serve),
+  );
 }
 
 /** Resolves to the response's value, or to undefined if the request is for another middleware. */
@@ -181,10 +186,15 @@ async function serveFiles(root: string, request: Connect.IncomingMessage): Promi
   return compareAndWrite(root, toExercisePath(slug, file), JSON.parse(await text(request)));
 }
 
-/** Returns the text of each of a chapter's source files, by name. */
-function readExercises(root: string, slug: string): { [file: string]: string | undefined } {
+/** Returns the text of each of a chapter's source files, by name, and the lossless reading of those that aren't valid text. */
+function readExercises(root: string, slug: string): object {
   const names = readdirSync(exercisePath(root, slug)).filter((name) => /^[\w-]+\.ts$/.test(name));
-  return Object.fromEntries(names.map((name) => [name, readExercise(root, toExercisePath(slug, name))]));
+  const texts = names.map((name) => [name, readExercise(root, toExercisePath(slug, name))]);
+  const invalid = names.flatMap((name) => {
+    const bytes = readBytes(exercisePath(root, slug, name));
+    return bytes && !isValidText(bytes) ? [[name, decodeLosslessly(bytes)]] : [];
+  });
+  return { texts: Object.fromEntries(texts), invalid: Object.fromEntries(invalid) };
 }
 
 function compareAndWrite(
@@ -198,8 +208,8 @@ function compareAndWrite(
 }
 
 /**
- * Serves `GET /conflicts/SLUG.json`, which has each displaced edit by its file's name, and `POST`,
- * which records `{ file, text }` or, without a text, settles that file's conflict.
+ * Serves `GET /conflicts/SLUG.json`, which has each version that was replaced from elsewhere by its file's name, and `POST`,
+ * which records `{ file, text }` or, without a text, removes that file's record.
  */
 async function serveConflicts(root: string, request: Connect.IncomingMessage): Promise<unknown> {
   const [, slug] = /^\/conflicts\/(\d\d-[\w-]+)\.json$/.exec(request.url ?? "") ?? [];
@@ -233,11 +243,18 @@ async function serveBackups(root: string, request: Connect.IncomingMessage): Pro
     else writeBackup(root, [[path, backup.text]], backup.reason);
   } else if (request.method === "PUT") {
     const { checksum, reason } = JSON.parse(await text(request));
-    const bytes = findBackup(root, path, (_, other) => other === checksum);
+    const bytes = findBackup(root, path, checksum);
     if (!bytes) throw new Error(`That version of ${path} is no longer in .workbook/backups.`);
-    replaceFiles(root, new Map([[path, bytes]]), String(reason));
+    if (!readBytes(join(root, path))?.equals(bytes))
+      replaceFiles(root, new Map([[path, bytes]]), String(reason));
   }
   return readBackups(root, path);
+}
+
+/** Serves `GET /passes/SLUG.json`, which lists each `PassBackup`. */
+async function servePasses(root: string, request: Connect.IncomingMessage): Promise<unknown> {
+  const [, slug] = /^\/passes\/(\d\d-[\w-]+)\.json$/.exec(request.url ?? "") ?? [];
+  return slug && readPasses(root, slug);
 }
 
 /** Serves `POST /new-test/SLUG.json`, which saves `{ name, text }` and responds with the file's name. */

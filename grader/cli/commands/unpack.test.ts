@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { strToU8, zipSync } from "fflate";
 import { beforeEach, describe, expect, test } from "vitest";
 import { fingerprintPart } from "#engine/compiler/part-code.ts";
-import { readBackups } from "#engine/course/backups/backup-store.ts";
+import { findBackup, readBackups } from "#engine/course/backups/backup-store.ts";
 import { formatArchiveName } from "#engine/course/work-archive.ts";
 import { listCheckedScores, readLearnerCode } from "#engine/progress/learner-progress.ts";
 import { getPartState } from "#engine/progress/part-state.ts";
@@ -216,11 +216,16 @@ test.each([
   ["CRLF", Buffer.from("// mine\r\n"), "// mine\n"],
   ["UTF-16", Buffer.from("\ufeff// é\n", "utf16le"), "// é\n"],
   ["Windows-1252", Buffer.from("// é\n", "latin1"), "// \ufffd\n"],
-])("a file in %s keeps its bytes if the archive has the same text", async (_, bytes, text) => {
-  writeFileSync(join(target, add), bytes);
-  expect(await unpack(zip({ [add]: text }))).toContain("Unpacked 0 changed files");
-  expect(readFileSync(join(target, add))).toEqual(bytes);
-});
+])(
+  "a file in %s is unchanged only if the archive has the same bytes, and is otherwise backed up",
+  async (_, bytes, text) => {
+    writeFileSync(join(target, add), bytes);
+    expect(await unpack(zipSync({ [add]: bytes }))).toContain("Unpacked 0 changed files");
+    expect(await unpack(zip({ [add]: text }))).toContain("Unpacked 1 changed file");
+    expect(readFileSync(join(target, add), "utf8")).toBe(text);
+    expect(findBackup(target, add, readBackups(target, add)[0]?.checksum)).toEqual(bytes);
+  },
+);
 
 describe("work as people bring it", () => {
   const progress = JSON.stringify({ hints: { "90.1": ["seen"] } });

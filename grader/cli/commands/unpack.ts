@@ -1,19 +1,15 @@
 import { existsSync } from "node:fs";
 import { join, posix, resolve } from "node:path";
 import { findTarget } from "#engine/compiler/targets.ts";
+import { readBytes } from "#engine/course/backups/backup-store.ts";
 import { replaceFiles } from "#engine/course/backups/learner-files.ts";
 import { changeWorkbook } from "#engine/course/backups/workbook-lock.ts";
 import { listChapters, readPristineStubs } from "#engine/course/chapters.ts";
 import { listFiles } from "#engine/course/list-files.ts";
 import { chaptersRoot, folders } from "#engine/course/paths.ts";
-import {
-  decodeWorkFile,
-  describeNameClash,
-  placeWork,
-  readBroughtWork,
-} from "#engine/course/work-archive.ts";
+import { describeNameClash, placeWork, readBroughtWork } from "#engine/course/work-archive.ts";
 import { applyEvents } from "#engine/progress/events.ts";
-import { findPassingFiles, listCheckedScores } from "#engine/progress/learner-progress.ts";
+import { findPassingFiles, listCheckedScores, readLearnerCode } from "#engine/progress/learner-progress.ts";
 import { getPartState } from "#engine/progress/part-state.ts";
 import {
   describePassingCode,
@@ -23,12 +19,13 @@ import {
 import { readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { noProgressNote, planProgressImport } from "#engine/progress/transfer.ts";
 import { joinWords, pluralize } from "#lib/text";
+import { decodeLosslessly } from "#support/decode-text.ts";
 import { displayPath, isFolder } from "#support/files.ts";
-import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { wrapOutput } from "#support/wrap.ts";
 import { parseArguments } from "../args.ts";
 import { type AskLearner, askInTerminal, confirm } from "../ask.ts";
+import { savePass } from "../grade/save-passed-code.ts";
 import { isUntouchedStub, listBroughtFiles } from "../work-files.ts";
 
 /** Adds the files and the progress of an archive, a folder or a single file to this workbook. */
@@ -53,11 +50,12 @@ export async function command(args: string[]): Promise<number> {
 export async function unpackArchive(root: string, location: string, ask?: AskLearner): Promise<string[]> {
   const name = displayPath(location) || ".";
   const { files, progress, skipped } = await readWork(root, location, name, ask);
-  const read = (path: string) => (existsSync(join(root, path)) ? readTextFile(join(root, path)) : undefined);
+  const read = (path: string) => readBytes(join(root, path));
   const changes = new Map(
     [...files]
-      .map(([path, bytes]) => [path, decodeWorkFile(bytes) as string] as const)
-      .filter(([path, text]) => text !== read(path) && !isUntouchedStub(root, path, text)),
+      .filter(([path, bytes]) => !read(path)?.equals(bytes))
+      .map(([path, bytes]) => [path, decodeLosslessly(bytes)] as const)
+      .filter(([path, text]) => !isUntouchedStub(root, path, text)),
   );
   const kept = await findCodeToKeep(root, changes, progress, ask);
   for (const path of kept.paths) changes.delete(path);
@@ -73,13 +71,14 @@ export async function unpackArchive(root: string, location: string, ask?: AskLea
     if (hasNothing || (ask && !(await confirm(ask, question)))) return [...keptLines, "Nothing was changed."];
   }
   const replaced = [...changes.keys()].filter((path) => {
-    const text = read(path);
-    return text !== undefined && !isUntouchedStub(root, path, text);
+    const bytes = read(path);
+    return bytes !== undefined && !isUntouchedStub(root, path, decodeLosslessly(bytes));
   });
   const { event, notes } = planProgressImport(progress ?? {}, readProgress(root), kept.parts);
   const contents = new Map([...files].filter(([path]) => changes.has(path)));
   const backupFolder = replaceFiles(root, contents, "before the import") ?? "";
   await updateProgress(root, event);
+  saveImportedPasses(root);
   return [
     `Unpacked ${pluralize(changes.size, "changed file")}${progress === undefined ? "" : " and the progress"} from ${name}.`,
     ...[...changes.keys()].map(
@@ -95,6 +94,15 @@ export async function unpackArchive(root: string, location: string, ask?: AskLea
       ? ["The terminal runs this code with your privileges, so if it isn't yours, read it first."]
       : []),
   ];
+}
+
+/** An archive carries no backups, so each part that has its tick now gets one. */
+function saveImportedPasses(root: string): void {
+  for (const { part, status, change, code } of listCheckedScores(root)) {
+    if (status !== "passed" || change || !code) continue;
+    const slug = listChapters(root).find((each) => each.startsWith(part.slice(0, 2))) as string;
+    savePass(root, slug, readLearnerCode(root, slug), { part, fingerprint: code.fingerprint }, code.files);
+  }
 }
 
 /** Reads the work, and throws a `UsageError` if any of its files can't be written. */

@@ -1,5 +1,6 @@
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { decodeText } from "#support/decode-text.ts";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { readPristineStubs } from "../course/chapters.ts";
@@ -39,10 +40,10 @@ export function compileWhole(slug: string, overlay: Overlay): CompiledSubmission
 }
 
 /** Reads the source files in an overlay, without those of its layers. */
-export function readFiles(overlay: Overlay): SourceFile[] {
+export function readFiles(overlay: Overlay, decode = decodeText): SourceFile[] {
   return listOverlayFiles(overlay).map((file) => {
     const path = findFile(overlay, file) as string;
-    return { file, path: displayPath(path), text: readTextFile(path) };
+    return { file, path: displayPath(path), text: decode(readFileSync(path)) };
   });
 }
 

@@ -20,6 +20,8 @@ export type ChapterFiles = { readonly [file: string]: string };
 /** All that can affect the tests of a part. */
 export interface PartDependencies {
   readonly pieces: readonly ModulePiece[];
+  /** The files that its tests load. */
+  readonly imported: readonly string[];
   /** Describes each file that won't load, each name that its file doesn't export, and each export that has moved. */
   readonly irregularities: readonly string[];
 }
@@ -99,6 +101,7 @@ export class ModuleGraph {
     const missing = used.filter((name) => hasIndex && this.#findExport(exports[name], name).length === 0);
     return {
       pieces: relevant.flatMap((file) => this.#list(file)).filter((piece) => reached.has(piece)),
+      imported,
       irregularities: [
         ...moved.map((name) => `${name} is in ${exports[name]}`),
         ...missing.map((name) => `${name} is missing`),

@@ -2,7 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { attempt } from "#support/attempt.ts";
+import { decodeLikeRelease23, decodeLosslessly, decodeText } from "#support/decode-text.ts";
 import { writeFileAtomic } from "#support/files.ts";
+import { tryParse } from "../compiler/ast.ts";
 import { readFiles } from "../compiler/compile-folder.ts";
 import { isSafeToParse } from "../compiler/parser-trial.ts";
 import { ChapterCode, fingerprintPart } from "../compiler/part-code.ts";
@@ -25,6 +27,7 @@ import {
   identifyResults,
   listPartResults,
   needsCheck,
+  type ResultHistory,
   toScore,
 } from "./part-state.ts";
 import { findPassingCode, type PassingCode } from "./passing-code.ts";
@@ -42,15 +45,19 @@ export function createOptionalCheck(root: string): (part: string) => boolean {
  * Reads a chapter's code as it is now in exercises/, with that of its layers.
  *
  * @param replacements Texts to take in place of some files, by a path such as "exercises/NN-slug/ring.ts".
+ * @param decode The default suits comparing code, but not showing it.
  */
 export function readLearnerCode(
   root: string,
   slug: string,
   replacements: ReadonlyMap<string, string> = new Map(),
+  decode = decodeLosslessly,
 ): ChapterCode {
   const read = (chapter: string) => {
     const folder = toExercisePath(chapter, "");
-    const saved = readFiles([exercisePath(root, chapter)]).map(({ file, text }) => [file, text] as const);
+    const saved = readFiles([exercisePath(root, chapter)], decode).map(
+      ({ file, text }) => [file, text] as const,
+    );
     const replaced = [...replacements]
       .filter(([path]) => path.startsWith(folder) && /^[\w-]+\.ts$/.test(path.slice(folder.length)))
       .map(([path, text]) => [path.slice(folder.length), text] as const);
@@ -99,7 +106,8 @@ export function checkAllParts(
         code ??= readLearnerCode(root, slug, replacements);
         const tested = getChapterImports(slug).testedExports?.[results.part];
         const key = JSON.stringify([results.part, resultsId, code.textHash, tested]);
-        checks[key] = known[key] ?? { ...checkResults(code, results), resultsId };
+        const reread = (decode: typeof decodeText) => readLearnerCode(root, slug, replacements, decode);
+        checks[key] = known[key] ?? { ...checkEveryReading(code, results, reread), resultsId };
         return [results.part, checks[key]];
       });
   });
@@ -110,6 +118,21 @@ export function checkAllParts(
     // The file only saves time, and the book must open even if the disk is full.
   }
   return Object.fromEntries(checked);
+}
+
+/** Like `checkResults`, but also knows how releases 2.4 and 2.3 read a file that isn't valid text, unless it no longer loads. */
+function checkEveryReading(
+  code: ChapterCode,
+  results: ResultHistory,
+  reread: (decode: typeof decodeText) => ChapterCode,
+): CodeCheck {
+  const check = checkResults(code, results);
+  if (check.change !== "changed") return check;
+  const loaded = reread(decodeText);
+  const invalid = Object.entries(loaded.files).filter(([file, text]) => text !== code.files[file]);
+  if (invalid.length === 0 || invalid.some(([, text]) => !tryParse(text))) return check;
+  const oldChecks = [loaded, reread(decodeLikeRelease23)].map((old) => checkResults(old, results));
+  return oldChecks.find(({ change }) => !change) ?? check;
 }
 
 /** Finds the code that passes among some files in exercises/, given their new texts. See `findPassingCode`. */

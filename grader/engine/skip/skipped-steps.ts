@@ -1,5 +1,6 @@
 /* The records of the steps at which a learner continued from our code. A list of them is in the order in which they happened. */
 import { hashString } from "#lib/random";
+import type { FileBackup } from "../course/backups/backup-store.ts";
 import type { StepChoice } from "../course/hints.ts";
 import type { StepTexts } from "./chapter-steps.ts";
 
@@ -18,7 +19,7 @@ export function formatStep({ part, step }: StepName): string {
   return step === "whole" ? part : `step ${step} of ${part}`;
 }
 
-/** Creates the record of a skip that is about to replace some of `theirs`. */
+/** Creates the record of a skip that is about to replace some of `theirs`, which are the texts from `decodeLosslessly`. */
 export function createSkip(
   { part, step }: StepName,
   files: Iterable<string>,
@@ -62,6 +63,23 @@ export function findLaterSkip(skips: readonly SkippedStep[], skip: SkippedStep):
       ({ part, replaced }) =>
         part.startsWith(skip.part.slice(0, 3)) && Object.keys(replaced).some((file) => file in skip.replaced),
     );
+}
+
+/** Returns the label of a skip's backup. */
+export const formatSkipReason = (skip: StepName): string => `before skipping ${formatStep(skip)}`;
+
+/** Finds the version of a file that a skip replaced. Other backups may have its text with other bytes, so the skip's own is best. */
+export function findSkipBackup(
+  skip: SkippedStep,
+  file: string,
+  backups: readonly FileBackup[],
+): FileBackup | undefined {
+  const matches = backups
+    .filter(({ text, exactText = text, release23Text = text }) =>
+      [text, exactText, release23Text].some((each) => hashString(each) === skip.replaced[file]),
+    )
+    .sort((a, b) => b.time - a.time);
+  return matches.find(({ reason }) => reason === formatSkipReason(skip)) ?? matches[0];
 }
 
 /** Says why an undo can't restore a file. */

@@ -15,11 +15,10 @@ import type { WorkspaceFiles } from "../storage/workspace-files.ts";
 import type { GradingState } from "./request.ts";
 import { snapshotCode } from "./saved-verdict.ts";
 
-/** Returns the reader's code, without the substitute that stands in for an absent layer. */
-function readOwnCode(workspace: WorkspaceFiles): FileContents {
-  return Object.fromEntries(
-    Object.entries(snapshotCode(workspace)).filter(([file, text]) => text === workspace.text(file)),
-  );
+/** Returns the reader's code for comparing, without the substitute that stands in for an absent layer. */
+export function readOwnCode(workspace: WorkspaceFiles): FileContents {
+  const own = Object.entries(snapshotCode(workspace)).filter(([file, text]) => text === workspace.text(file));
+  return Object.fromEntries(own.map(([file]) => [file, workspace.exactText(file)]));
 }
 
 /** Identifies the code of some parts as it is now, when their grading begins. */

@@ -11,12 +11,13 @@ import { planSkip } from "#engine/skip/plan-skip.ts";
 import {
   createSkip,
   findLaterSkip,
+  findSkipBackup,
   formatMissingBackup,
+  formatSkipReason,
   formatStep,
   type SkippedStep,
 } from "#engine/skip/skipped-steps.ts";
 import { describeEdit, diffFile, type StepEdit } from "#engine/skip/step-edit.ts";
-import { hashString } from "#lib/random";
 import { joinWords } from "#lib/text";
 import { type FileVersion, getText, type WorkspaceFiles } from "../storage/workspace-files.ts";
 
@@ -54,7 +55,9 @@ export function OurEdit(props: OurEditProps) {
 }
 
 function readTexts(workspace: SkipProps["workspace"]) {
-  return Object.fromEntries([...workspace.files, "index.ts"].map((file) => [file, workspace.text(file)]));
+  return Object.fromEntries(
+    [...workspace.files, "index.ts"].map((file) => [file, workspace.exactText(file)]),
+  );
 }
 
 /** Renders the changed lines of some files. */
@@ -97,7 +100,7 @@ function SkipOffer({
     const { texts, offer } = planSkip(steps, request);
     if (offer.join() !== shown.offer.join())
       throw new Error("Your files have just changed, so read the offer again.");
-    if (!(await workspace.replaceAll(texts, `before skipping ${formatStep(request)}`))) return;
+    if (!(await workspace.replaceAll(texts, formatSkipReason(request)))) return;
     updateProgress({ type: "skipped", skip: createSkip(request, texts.keys(), request.theirs, steps.stubs) });
     onReplaced();
   };
@@ -117,9 +120,7 @@ async function readReplacedTexts(
   const texts = new Map<string, FileVersion>();
   for (const [file, hash] of Object.entries(skip.replaced)) {
     const text =
-      hash === null
-        ? workspace.stub(file)
-        : (await workspace.listBackups(file)).find((old) => hashString(old.text) === hash);
+      hash === null ? workspace.stub(file) : findSkipBackup(skip, file, await workspace.listBackups(file));
     if (text === undefined) throw new Error(formatMissingBackup(skip, file));
     texts.set(file, text);
   }

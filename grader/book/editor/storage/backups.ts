@@ -11,23 +11,22 @@ import {
   removeStored,
   writeStored,
 } from "#book/client/storage.ts";
-import type { FileBackup } from "#engine/course/backups/backup-store.ts";
+import type { FileBackup, PassBackup } from "#engine/course/backups/backup-store.ts";
+import { editReasons } from "#engine/course/backups/edit-reasons.ts";
 import {
   type CodePass,
   describeCodePass,
   formatPassName,
   listSuperseded,
+  parsePassName,
 } from "#engine/course/backups/passed-code.ts";
 import { hashString } from "#lib/random";
 
 /** The number of a file's latest backups that the browser keeps even if its storage is crowded. */
 const minBackupsPerFile = 20;
 
-/** The reason for a backup of what the reader typed and then undid. */
-export const undoneTypingReason = "before you undid your typing";
-
 /** These backups are the most numerous, and hold what the reader has moved on from. */
-const isExpendable = (reason = "") => reason === undoneTypingReason || reason.startsWith("passed ");
+const isExpendable = (reason = "") => reason === editReasons.undoneTyping || reason.startsWith("passed ");
 
 /** Returns what a backup has passed, as in "passed step 3 of 04.2", if anything. */
 export const findPass = ({ reason, passed }: FileBackup) => (reason.startsWith("passed ") ? reason : passed);
@@ -47,11 +46,25 @@ export function listBackups(slug: string, file: string): FileBackup[] {
     .sort((a, b) => b.time - a.time);
 }
 
+/** Groups the keys that start with a prefix by the name of their pass. */
+const groupPassKeys = (prefix: string) =>
+  Map.groupBy(listStoredKeys(prefix), (key) => key.replace(/.*\//, ""));
+
+/** Returns the passes of a chapter, in no particular order. */
+export function listPasses(slug: string): PassBackup[] {
+  return [...groupPassKeys(`passed/${slug}/`)].flatMap(([name, keys]) => {
+    const pass = parsePassName(name);
+    const files = keys.map((key) => [key.split("/")[2], readStoredJson<FileBackup>(key)]);
+    return pass && files.every(([, backup]) => backup) ? { ...pass, files: Object.fromEntries(files) } : [];
+  });
+}
+
 /** Saves a file as it was when it passed. Returns whether the backup will outlive the page. */
 export function addPassedFile(slug: string, file: string, text: string, pass: CodePass): boolean {
   const prefix = getPassPrefix(slug, file);
   const old = readStoredJson<FileBackup>(prefix + formatPassName(pass));
   if (old && old.text !== text) addBackup(slug, file, old.text, old.reason);
+  makeRoom();
   const backup: FileBackup = { text, time: Date.now(), reason: describeCodePass(pass) };
   if (!writeStored(prefix + formatPassName(pass), backup)) return false;
   const names = listStoredKeys(prefix).map((key) => key.slice(prefix.length));
@@ -81,7 +94,20 @@ export function addBackup(slug: string, file: string, text: string, reason: stri
 
 const getTime = (key: string) => Number(/\d*$/.exec(key)?.[0]);
 
-/** Deletes backups for as long as storage is crowded: first the expendable ones, and then old ones of files that have many. */
+/** Lists the keys of each pass that a later one of its part has followed, oldest first. */
+function listEarlierPasses(): string[][] {
+  const passes = [...groupPassKeys("passed/").values()]
+    .map((keys) => ({ keys, ...readStoredJson<FileBackup>(keys[0] ?? "") }))
+    .sort((a, b) => (a.time ?? 0) - (b.time ?? 0));
+  return passes
+    .filter(({ reason }, i) => passes.slice(i + 1).some((later) => later.reason === reason))
+    .map(({ keys }) => keys);
+}
+
+/**
+ * Deletes backups for as long as storage is crowded: first the expendable ones, then old ones of files that have many, and
+ * then earlier passes, each with all of its files.
+ */
 function makeRoom(): void {
   let excess = measureStorage() - crowdedLength;
   if (excess <= 0) return;
@@ -100,4 +126,5 @@ function makeRoom(): void {
     removeStored(key);
     excess -= text.length;
   }
+  for (const keys of listEarlierPasses()) if (measureStorage() > crowdedLength) keys.forEach(removeStored);
 }

@@ -1,8 +1,8 @@
 import { diff3Merge } from "node-diff3";
 import { listStoredKeys, readStoredJson, removeStored, writeStored } from "#book/client/storage.ts";
 import type { FileBackup } from "#engine/course/backups/backup-store.ts";
-import { isOverwritten, parseConflict, type TypedEdit } from "#engine/course/backups/overwritten.ts";
-import { undoneTypingReason } from "./backups.ts";
+import { editReasons } from "#engine/course/backups/edit-reasons.ts";
+import { attempt } from "#support/attempt.ts";
 import type { FileContents, FileStorage } from "./file-storage.ts";
 
 /** An edit that hasn't reached the store yet, and the stored text that it replaces. */
@@ -14,22 +14,29 @@ interface UnsavedEdit {
 }
 
 const retryDelayMs = 2000;
-const editReason = "before you edited it in the book";
+
+/** Reads a stored conflict, which is JSON with a `text`. Up to release 2.3, it was only the text. */
+const parseConflict = (stored: string): string => attempt(() => JSON.parse(stored).text) ?? stored;
 
 /**
  * Keeps the editor's copy of a chapter in sync with a store, without ever discarding either side's text.
  *
  * Whatever a change replaces becomes a backup first, unless the reader types over their own typing. Every save is a
- * compare-and-set. If the file changed in the meantime, edits to different lines are merged. Otherwise the store wins, and
- * the edit becomes a backup and a conflict.
+ * compare-and-set. If the file changed in the meantime, the edit becomes a backup. Typing on other lines is then merged
+ * into the file, and in any other case the store wins.
  * Failed saves are retried. If the store saves after a delay, edits first go to a write-ahead log in localStorage, from
  * which the next page load recovers them.
  */
 export class FileSaver {
   /** The reason why saving currently fails, as a sentence for the reader. */
   failure: string | undefined;
-  /** The text that another version displaced, by file, until the file has it again or the reader has decided which to keep. */
-  conflicts = new Map<string, string>();
+  /**
+   * For each file that was changed elsewhere, its text before that: as the reader last edited it here, or else as it was first
+   * shown. It stays until the file has that text again, or the reader dismisses it.
+   */
+  readonly conflicts = new Map<string, string>();
+  /** The files that aren't valid text, as `decodeLosslessly` reads them. They can be replaced, but not edited. */
+  invalid: FileContents = {};
   readonly #slug: string;
   readonly #storage: FileStorage;
   readonly #notify: (changedFile?: string) => void;
@@ -40,6 +47,8 @@ export class FileSaver {
   readonly #reasons = new Map<string, string>();
   /** The last text that the reader typed here. */
   readonly #typed = new Map<string, string>();
+  /** The files whose unsaved edit is more than typing. An undo or a whole version means nothing on top of another text. */
+  readonly #unmergeable = new Set<string>();
   readonly #sent = new Map<string, string>();
   /** This tab's prefix in the write-ahead log. */
   readonly #logPrefix: string;
@@ -57,7 +66,9 @@ export class FileSaver {
 
   /** Reads the files, and starts following the store. Rejects if the store can't be read. */
   async start(): Promise<void> {
-    for (const [file, text] of Object.entries(await this.#storage.read())) this.#saved.set(file, text);
+    const { texts, invalid = {} } = await this.#storage.read();
+    for (const [file, text] of Object.entries(texts)) this.#saved.set(file, text);
+    this.invalid = invalid;
     if (this.#storage.saveDelayMs > 0) await this.#recoverEdits();
     await this.#refreshConflicts();
     this.#storage.onChange(() => this.#enqueue(() => this.#refresh()));
@@ -82,14 +93,20 @@ export class FileSaver {
   edit(file: string, text: string, isUndo = false): void {
     const isOwn = this.#typed.has(file) && this.#typed.get(file) === this.texts[file];
     if (isOwn || !isUndo) this.#typed.set(file, text);
-    if (!isOwn) this.replace(file, text, isUndo ? "before an undo" : editReason);
+    if (isUndo) this.#unmergeable.add(file);
+    if (!isOwn) this.#replace(file, text, isUndo ? editReasons.undo : editReasons.typing);
     // While saving works, an unsaved edit is only the last few keystrokes.
-    else if (isUndo && this.failure) this.replace(file, text, undoneTypingReason);
-    else this.#change(file, text, isUndo ? undoneTypingReason : undefined);
+    else if (isUndo && this.failure) this.#replace(file, text, editReasons.undoneTyping);
+    else this.#change(file, text, isUndo ? editReasons.undoneTyping : undefined);
   }
 
   /** Replaces a file's text. `reason` labels the backup of the old one, as in "before the import". */
   replace(file: string, text: string, reason: string): void {
+    this.#unmergeable.add(file);
+    this.#replace(file, text, reason);
+  }
+
+  #replace(file: string, text: string, reason: string): void {
     const unsaved = this.#unsaved.get(file);
     if (unsaved !== undefined) this.#enqueue(() => this.#storage.addBackup(file, unsaved, reason));
     this.#change(file, text, reason);
@@ -98,17 +115,20 @@ export class FileSaver {
   /** Like `replace`, but a backup on disk comes back with its exact bytes. Rejects with a message for the reader. */
   async restore(file: string, { text, checksum }: FileBackup, reason: string): Promise<void> {
     await this.flush();
+    if (checksum === undefined && text === this.texts[file]) return;
     if (checksum === undefined || this.#unsaved.has(file)) {
       this.replace(file, text, reason);
       this.#notify(file);
     } else {
-      await this.#storage.restore?.(file, checksum, reason);
-      this.#enqueue(() => this.#refresh());
+      // In the queue, no read can take this for a change from elsewhere.
+      const restoring = this.#queue.then(() => this.#storage.restore?.(file, checksum, reason));
+      this.#queue = restoring.then(() => this.#refresh(file)).catch(() => {});
+      await restoring;
     }
     await this.flush();
   }
 
-  /** Ends a file's conflict. Both versions remain, as the file or among its backups. */
+  /** Dismisses a file's conflict. Both versions remain, as the file or among its backups. */
   settle(file: string): void {
     this.conflicts.delete(file);
     this.#notify();
@@ -169,37 +189,42 @@ export class FileSaver {
     this.#saved.set(file, stored);
     const latest = this.#unsaved.get(file) as string;
     if (stored !== text || stored === latest) this.#unsaved.delete(file);
-    if (stored !== text && stored !== latest) {
-      await this.#reconcile(file, latest, expected);
-      // Even if this edit has been merged, the other version may have overwritten an earlier one.
-      await this.#refreshConflicts();
-    }
+    const canMerge = !this.#unmergeable.has(file) && stored !== expected;
+    if (!this.#unsaved.has(file)) this.#unmergeable.delete(file);
+    if (stored !== text && stored !== latest) await this.#reconcile(file, latest, expected, canMerge);
     this.#updateLog(file);
+    if (stored !== text || file in this.invalid) await this.#refresh();
   }
 
   /** Deals with an edit that was made to `base`, although the file has another text by now. */
-  async #reconcile(file: string, text: string, base: string): Promise<void> {
-    const displacedBy = this.texts[file] ?? "";
-    const [ours = [], old = [], theirs = []] = [text, base, displacedBy].map((each) => each.split("\n"));
+  async #reconcile(file: string, text: string, base: string, canMerge = true): Promise<void> {
+    const versions = [text, base, this.texts[file] ?? ""];
+    const [ours = [], old = [], theirs = []] = versions.map((each) => each.split("\n"));
     const regions = diff3Merge(ours, old, theirs);
-    const isClean = regions.every(({ ok }) => ok);
-    if (isClean) this.replace(file, regions.flatMap(({ ok = [] }) => ok).join("\n"), editReason);
-    else this.conflicts.set(file, text);
+    if (canMerge && regions.every(({ ok }) => ok))
+      this.#replace(file, regions.flatMap(({ ok = [] }) => ok).join("\n"), editReasons.typing);
+    this.conflicts.set(file, text);
     // The editor must show the new text at once, or the next keystroke would overwrite it.
     this.#notify(file);
-    if (isClean) return;
     await this.#storage.addBackup(file, text, "your edit that conflicted");
-    await this.#storage.writeConflict(file, JSON.stringify({ base, text, displacedBy } satisfies TypedEdit));
+    await this.#storage.writeConflict(file, JSON.stringify({ text }));
   }
 
-  async #refresh(): Promise<void> {
+  /** Takes over what the store has. Every change is from elsewhere, except in a file that has just been `restored`. */
+  async #refresh(restored?: string): Promise<void> {
     // A store that is unreachable now is noticed by the next save.
-    const texts = await this.#storage.read().catch(() => undefined);
+    const { texts, invalid = {} } = (await this.#storage.read().catch(() => undefined)) ?? {};
+    if (!texts) return;
+    const wasInvalid = this.invalid;
+    this.invalid = invalid;
     let hasChanged = false;
-    for (const file of texts ? new Set([...this.#saved.keys(), ...Object.keys(texts)]) : []) {
-      const text = texts?.[file];
+    for (const file of new Set([...this.#saved.keys(), ...Object.keys(texts)])) {
+      const text = texts[file];
+      const before = this.#saved.get(file);
       // For a file with an unsaved edit, the compare-and-set will detect the change.
-      if (this.#unsaved.has(file) || text === this.#saved.get(file)) continue;
+      if (this.#unsaved.has(file) || (text === before && invalid[file] === wasInvalid[file])) continue;
+      if (before !== undefined && file !== restored && !this.conflicts.has(file))
+        this.conflicts.set(file, before);
       if (text === undefined) this.#saved.delete(file);
       else this.#saved.set(file, text);
       this.#notify(file);
@@ -208,17 +233,15 @@ export class FileSaver {
     if (hasChanged || this.conflicts.size > 0) await this.#refreshConflicts();
   }
 
+  /** The store also knows what was changed while no page was open. */
   async #refreshConflicts(): Promise<void> {
-    const stored = await this.#storage.readConflicts().catch(() => undefined);
-    if (!stored) return;
-    const conflicts = new Map<string, string>();
-    for (const [file, conflict] of Object.entries(stored)) {
-      const edit = parseConflict(conflict);
-      // The edit may have come back by any way, such as the other editor's Undo.
-      if (isOverwritten(edit, this.#saved.get(file) ?? "")) conflicts.set(file, edit.text);
-      else await this.#storage.writeConflict(file, undefined);
+    const stored = await this.#storage.readConflicts().catch(() => ({}));
+    for (const [file, conflict] of Object.entries(stored)) this.conflicts.set(file, parseConflict(conflict));
+    for (const [file, text] of this.conflicts) {
+      if (text !== this.#saved.get(file)) continue;
+      this.conflicts.delete(file);
+      await this.#storage.writeConflict(file, undefined);
     }
-    this.conflicts = conflicts;
     this.#notify();
   }
 
@@ -242,7 +265,7 @@ export class FileSaver {
       const edit = readStoredJson<UnsavedEdit>(key);
       const current = this.texts[file] ?? "";
       if (edit && edit.text !== current) {
-        if ([edit.expected, edit.sent].includes(current)) this.replace(file, edit.text, editReason);
+        if ([edit.expected, edit.sent].includes(current)) this.#replace(file, edit.text, editReasons.typing);
         else await this.#reconcile(file, edit.text, edit.expected);
       }
       removeStored(key);

@@ -11,10 +11,10 @@ import {
   writeDurable,
   writeStored,
 } from "#book/client/storage.ts";
-import type { FileBackup } from "#engine/course/backups/backup-store.ts";
+import type { FileBackup, PassBackup } from "#engine/course/backups/backup-store.ts";
 import { type CodePass, formatPassName } from "#engine/course/backups/passed-code.ts";
 import { parseJsonOrNull } from "#engine/progress/record.ts";
-import { addBackup, addPassedFile, listBackups } from "./backups.ts";
+import { addBackup, addPassedFile, listBackups, listPasses } from "./backups.ts";
 
 /** The text of each file, keyed by file name. */
 export type FileContents = { readonly [file: string]: string };
@@ -23,7 +23,8 @@ export type FileContents = { readonly [file: string]: string };
 export interface FileStorage {
   /** The time to wait for further keystrokes before saving. If it is 0, every edit is saved at once. */
   readonly saveDelayMs: number;
-  read(): Promise<FileContents>;
+  /** `invalid` has the files that aren't valid text once more, as `decodeLosslessly` reads them. */
+  read(): Promise<{ readonly texts: FileContents; readonly invalid?: FileContents }>;
   /**
    * Performs a compare-and-set: it saves `text` only if the store still holds `expected`, and returns the text that the
    * store holds afterward. If the store can't be written, it rejects with a message for the reader.
@@ -31,9 +32,9 @@ export interface FileStorage {
    * @param reason With one, the stored text first becomes a backup with this label, or else nothing is saved.
    */
   write(file: string, text: string, expected: string, reason?: string): Promise<string>;
-  /** Returns the edits that other versions have displaced, until they are settled. See `parseConflict`. */
+  /** Returns the record of each version that was replaced from elsewhere, until the reader dismisses it. */
   readConflicts(): Promise<FileContents>;
-  /** Records a displaced edit or, without a text, settles the file's conflict. */
+  /** Writes such a record or, without a text, removes it. */
   writeConflict(file: string, text: string | undefined): Promise<unknown>;
   /** Keeps a version of a file, and returns whether it will outlive the page. */
   addBackup(file: string, text: string, reason: string): Promise<boolean>;
@@ -41,6 +42,8 @@ export interface FileStorage {
   addPassedFile(file: string, text: string, pass: CodePass): Promise<boolean>;
   /** Returns a file's backups, in no particular order. */
   listBackups(file: string): Promise<FileBackup[]>;
+  /** Returns the chapter's passes, in no particular order. */
+  listPasses(): Promise<PassBackup[]>;
   /** Puts back the bytes of a backup that has a checksum. `reason` is as for `write`. */
   restore?(file: string, checksum: number, reason: string): Promise<unknown>;
   /** Calls the listener when another tab or program may have changed a file. */
@@ -68,7 +71,7 @@ export function createBrowserStorage(slug: string, stubs: FileContents): FileSto
     read: async () => {
       const saved = listStoredKeys(prefix).map((key) => key.slice(prefix.length));
       const files = [...Object.keys(stubs), ...saved];
-      return Object.fromEntries(files.map((file) => [file, readText(file)]));
+      return { texts: Object.fromEntries(files.map((file) => [file, readText(file)])) };
     },
     write: async (file, text, expected, reason) => {
       if (isStorageNewer()) throw new Error(newerStorageNotice);
@@ -94,6 +97,7 @@ export function createBrowserStorage(slug: string, stubs: FileContents): FileSto
         ...(isOther ? [{ text, time: 0, reason: "from an earlier edition of the book" }] : []),
       ];
     },
+    listPasses: async () => listPasses(slug),
     onChange: (listener) => onStoredChange(new RegExp(`^(work|conflict)/${slug}/`), listener),
     getOriginalStub: (file) => readFile(file)?.stub,
     adoptStub: (file) => {
@@ -177,6 +181,10 @@ export function createFolderStorage(slug: string): FileStorage {
     listBackups: async (file) => [
       ...(await request<FileBackup[]>(`backups/${slug}/${file}`).catch(() => [])),
       ...listBackups(slug, file),
+    ],
+    listPasses: async () => [
+      ...(await request<PassBackup[]>(`passes/${slug}.json`).catch(() => [])),
+      ...listPasses(slug),
     ],
     restore: (file, checksum, reason) =>
       request(`backups/${slug}/${file}`, { method: "PUT", body: JSON.stringify({ checksum, reason }) }),

@@ -1,91 +1,159 @@
+import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { FileBackup } from "#engine/course/backups/backup-store.ts";
+import { readProgress } from "#book/client/progress-store.ts";
+import type { FileBackup, PassBackup } from "#engine/course/backups/backup-store.ts";
+import { describeCodePass, formatPassName } from "#engine/course/backups/passed-code.ts";
+import type { CheckedScore } from "#engine/progress/part-state.ts";
+import { findFigures } from "#engine/progress/saved-figures.ts";
+import { summarizeFigures } from "#engine/report/cost-table.ts";
 import { diffFile } from "#engine/skip/step-edit.ts";
+import { joinWords } from "#lib/text";
 import { EditView } from "../results/skip.tsx";
 import type { WorkbenchModel } from "../use-workbench.ts";
-import { findPass, undoneTypingReason } from "./backups.ts";
+import { findPass } from "./backups.ts";
+import { arrangeHistory, describeCause, getPassTime, type HistoryRows } from "./history-rows.ts";
+import { findRestoredTick, saveCurrentPasses } from "./passes.ts";
 
 const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
+const formatTime = (time: number) => (time === 0 ? "Time unknown" : timeFormat.format(time));
 
-/** Explains the stored reasons that aren't plain by themselves. */
-const causes = new Map([
-  ["before another program changed it", "What you typed here, before another editor saved the file"],
-  ["before you edited it in the book", "The file as it was before you typed here"],
-  ["your edit that conflicted", "What you typed here while the file was being saved elsewhere"],
-  ["from another tab or program", "What was saved elsewhere, before you restored your edit"],
-  ["before an undo", "Before you pressed Undo or Redo"],
-  [undoneTypingReason, "Before you pressed Undo or Redo"],
-  ["before the undo", "Before you took back a skip"],
-  ["before restoring a backup", "Before you restored another version"],
-]);
-
-function describeCause({ reason }: FileBackup): string {
-  if (reason.startsWith("passed ")) return "Saved when you graded it";
-  return causes.get(reason) ?? (reason.charAt(0).toUpperCase() + reason.slice(1) || "A backup");
-}
-
-const identify = ({ checksum, text }: FileBackup) => checksum ?? text;
 const changesNote = "Restoring removes the lines with a minus, and adds those with a plus.";
 const noChangesNote = "This differs from your code at most in blank lines, line endings or encoding.";
 
-/** Lists a file's earlier versions, newest first. Choosing one shows what restoring it would change. */
-export function FileHistory({ workspace, file, showPanel }: WorkbenchModel) {
-  const [backups, setBackups] = useState<readonly FileBackup[]>();
-  const [chosen, setChosen] = useState<number | string>();
-  const current = workspace.text(file);
-  useEffect(() => void workspace.listBackups(file).then(setBackups), [current]);
-  if (!backups) return <p role="status">Loading…</p>;
-  const versions = [...Map.groupBy(backups, identify).values()]
-    .map((same) => same[0] as FileBackup)
-    .filter(({ text }) => text !== workspace.stub(file));
-  const restore = (version: FileBackup) =>
-    workspace.replace(file, version, "before restoring a backup").then(
+type VersionProps = { readonly model: WorkbenchModel; readonly files: PassBackup["files"] };
+
+/** Renders what restoring some files would change, below the button that does so. */
+function Restoration({ model: { workspace, showPanel }, files }: VersionProps) {
+  const versions = new Map(Object.entries(files));
+  const excerpts = [...versions].flatMap(([file, { text }]) => diffFile(file, workspace.text(file), text));
+  const restore = () =>
+    workspace.replaceAll(versions, "before restoring a backup").then(
       (isRestored) => isRestored && showPanel(undefined),
-      ({ message }: Error) => alert(`Nothing was restored. ${message}`),
+      ({ message }: Error) => alert(`The version couldn't be restored. ${message}`),
     );
-  const renderVersion = (version: FileBackup, i: number) => {
-    const { text, time } = version;
-    const id = identify(version);
-    const passes = backups.flatMap((each) => (each.text === text && findPass(each)) || []);
-    const pass = passes.find((each) => !each.includes("step")) ?? passes[0];
-    const older = new Set((versions[i + 1]?.text ?? workspace.stub(file)).split("\n"));
-    const firstNewLine = text.split("\n").find((line) => !older.has(line));
-    const excerpts = id === chosen ? diffFile(file, current, text) : undefined;
+  return (
+    <div class="restoration">
+      <button type="button" class="button" onClick={restore}>
+        Restore this version
+      </button>
+      <EditView note={excerpts.length > 0 ? changesNote : noChangesNote} excerpts={excerpts} />
+    </div>
+  );
+}
+
+function Row(props: VersionProps & { title: string; facts: string; children?: ComponentChildren }) {
+  const [isOpen, setOpen] = useState(false);
+  const isCurrent = Object.entries(props.files).every(
+    ([file, { text, exactText = text }]) => exactText === props.model.workspace.exactText(file),
+  );
+  return (
+    <li>
+      <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <b>{props.title}</b>
+        <small>
+          {props.facts}
+          {isCurrent && " · same as your code now"}
+        </small>
+        {props.children}
+      </button>
+      {isOpen && <Restoration {...props} />}
+    </li>
+  );
+}
+
+function PassRow({ model, pass }: { readonly model: WorkbenchModel; readonly pass: PassBackup }) {
+  const [tick, setTick] = useState<CheckedScore | "lost">();
+  useEffect(() => {
+    if (!pass.step) findRestoredTick(model.workspace, pass).then((score) => setTick(score ?? "lost"));
+  }, []);
+  const figures = typeof tick === "object" && findFigures(readProgress(), pass.part, tick);
+  const files = Object.entries(pass.files).filter(([file, { text }]) => text !== model.workspace.stub(file));
+  const facts = [formatTime(getPassTime(pass)), joinWords(files.map(([file]) => file))].join(" · ");
+  const title = [`✓ ${describeCodePass(pass).replace("p", "P")}`, figures && summarizeFigures(figures)];
+  return (
+    <Row model={model} files={pass.files} title={title.filter(Boolean).join(" · ")} facts={facts}>
+      {tick === "lost" && <small>After restoring it, grade it again to see whether it still passes.</small>}
+    </Row>
+  );
+}
+
+/** Lists the passes that need a file, and then its other versions. Choosing one shows what restoring it would change. */
+export function FileHistory(model: WorkbenchModel) {
+  const { workspace, file } = model;
+  const [rows, setRows] = useState<HistoryRows>();
+  const load = async () => {
+    const [backups, passes] = await Promise.all([workspace.listBackups(file), workspace.listPasses()]);
+    setRows(arrangeHistory(file, workspace.stub(file), backups, passes));
+  };
+  useEffect(() => void load(), [workspace.text(file)]);
+  useEffect(() => void saveCurrentPasses(workspace).then(load), []);
+  if (!rows) return <p role="status">Loading…</p>;
+  const renderPass = (pass: PassBackup) => <PassRow key={formatPassName(pass)} model={model} pass={pass} />;
+  const renderVersion = (version: FileBackup, i: number, all: readonly FileBackup[]) => {
+    const older = new Set((all[i + 1]?.text ?? workspace.stub(file)).split("\n"));
+    const pass = findPass(version);
+    const facts = formatTime(version.time) + (pass ? ` · this file was in code that ${pass}` : "");
+    const key = version.checksum ?? version.text;
     return (
-      <li key={id}>
-        <button
-          type="button"
-          aria-expanded={id === chosen}
-          onClick={() => setChosen(id === chosen ? undefined : id)}
-        >
-          <b>{describeCause(version)}</b>
-          <small>
-            {time === 0 ? "Time unknown" : timeFormat.format(time)} ·{" "}
-            {pass ? <b>✓ {pass}</b> : "no pass on record"}
-            {text === current && " · same as your code now"}
-          </small>
-          <code>{firstNewLine?.trim()}</code>
-        </button>
-        {excerpts && (
-          <div>
-            <EditView note={excerpts.length > 0 ? changesNote : noChangesNote} excerpts={excerpts} />
-            <button type="button" class="button" onClick={() => restore(version)}>
-              Restore this version
-            </button>
-          </div>
-        )}
-      </li>
+      <Row key={key} model={model} files={{ [file]: version }} title={describeCause(version)} facts={facts}>
+        <code>{version.text.split("\n").find((line) => !older.has(line))}</code>
+      </Row>
     );
   };
+  const renderFold = (summary: string, items: readonly ComponentChildren[]) =>
+    items.length > 0 && (
+      <details>
+        <summary>{`${summary} (${items.length})`}</summary>
+        <ol>{items}</ol>
+      </details>
+    );
   return (
     <>
       <h2>{file}</h2>
       <p>
-        {versions.length > 0
-          ? "Choose a version to see how it differs from your code. If you restore it, your code is kept here too."
+        {Object.values(rows).flat().length > 0
+          ? "Choose a version to see how it differs from your code. A pass comes back with all of its files. Whatever you replace is kept here too."
           : "There is no earlier version yet. One is kept when your code passes, and before anything but your typing replaces it."}
       </p>
-      <ol>{versions.map(renderVersion)}</ol>
+      <ol>{rows.passes.map(renderPass)}</ol>
+      {renderFold("Steps of parts that have passed", rows.earlierSteps.map(renderPass))}
+      <ol>{rows.versions.map(renderVersion)}</ol>
+      {renderFold("Before an Undo or a Redo", rows.undone.map(renderVersion))}
     </>
+  );
+}
+
+/** Shows how the open file differs from the version before it was changed elsewhere, and offers that version. */
+export function OutsideChange(model: WorkbenchModel) {
+  const { workspace, file, showPanel } = model;
+  const text = workspace.saver.conflicts.get(file);
+  const restore = async (before: string) => {
+    // A backup on disk also has the version's exact bytes.
+    const backup = (await workspace.listBackups(file)).find((each) => each.text === before);
+    if (!(await workspace.replace(file, backup ?? before, "from another tab or program"))) return;
+    showPanel(undefined);
+  };
+  if (text === undefined) return <p>There is no change to show. The file's history has its versions.</p>;
+  const excerpts = diffFile(file, text, workspace.text(file));
+  const note =
+    excerpts.length > 0
+      ? "The lines with a minus were in the version before, and those with a plus are in the file now."
+      : "The file differs from the version before only in blank lines.";
+  return (
+    <div class="restoration">
+      <p>
+        <button
+          type="button"
+          class="button"
+          onClick={() => restore(text).catch(({ message }: Error) => alert(message))}
+        >
+          Restore the version before
+        </button>{" "}
+        <button type="button" onClick={() => showPanel("history")}>
+          All versions
+        </button>
+      </p>
+      <EditView note={note} excerpts={excerpts} />
+    </div>
   );
 }

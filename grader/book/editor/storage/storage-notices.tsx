@@ -2,6 +2,7 @@ import { diffComm } from "node-diff3";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { readStoredJson } from "#book/client/storage.ts";
 import { mergeWork } from "#engine/compiler/merge-work.ts";
+import type { WorkbenchModel } from "../use-workbench.ts";
 import { exportWork } from "./transfer.ts";
 import type { StubUpdate, WorkspaceFiles } from "./workspace-files.ts";
 
@@ -10,8 +11,9 @@ interface NoticeProps {
   readonly file: string;
 }
 
-/** Renders the warnings about the reader's files: failed saves, conflicts, and stubs that a new edition has changed. */
-export function StorageNotices({ workspace }: { readonly workspace: WorkspaceFiles }) {
+/** Renders the warnings about the reader's files: failed saves, changes from elsewhere, invalid text, and stubs that a new edition has changed. */
+export function StorageNotices(model: WorkbenchModel) {
+  const { workspace } = model;
   const [, rerender] = useState({});
   useLayoutEffect(() => workspace.onStatusChange(() => rerender({})), []);
   return (
@@ -34,8 +36,16 @@ export function StorageNotices({ workspace }: { readonly workspace: WorkspaceFil
       )}
       <OldFormatNotice slug={workspace.slug} />
       {[...workspace.saver.conflicts.keys()].map((file) => (
-        <ConflictNotice key={file} workspace={workspace} file={file} />
+        <OutsideChangeNotice key={file} {...model} file={file} />
       ))}
+      {model.file in workspace.saver.invalid && (
+        <div role="alert">
+          <p>
+            <b>{model.file} can't be edited here,</b> because it has bytes that aren't valid UTF-8, which
+            saving would destroy. They show as �. Open it in the editor that wrote it, and save it as UTF-8.
+          </p>
+        </div>
+      )}
       {workspace.files.map((file) => {
         const update = workspace.findStubUpdate(file);
         return update && <StubUpdateNotice key={file} workspace={workspace} file={file} update={update} />;
@@ -60,18 +70,21 @@ function OldFormatNotice({ slug }: { readonly slug: string }) {
   );
 }
 
-function ConflictNotice({ workspace, file }: NoticeProps) {
+function OutsideChangeNotice({ workspace, file, navigation, showPanel }: WorkbenchModel) {
+  const showDifference = () => {
+    navigation.open(file);
+    showPanel("outside-change");
+  };
   return (
-    <div role="alert">
+    <div role="status">
       <p>
-        <b>{file} was changed elsewhere,</b> and has lost something that you typed here. Whichever you choose,
-        the other version stays in the file's history.
+        <b>{file} was changed elsewhere.</b>
       </p>
-      <button type="button" onClick={() => workspace.settleConflict(file, true)}>
-        Restore my edit
+      <button type="button" onClick={showDifference}>
+        See the difference
       </button>
-      <button type="button" onClick={() => workspace.settleConflict(file, false)}>
-        Keep this version
+      <button type="button" onClick={() => workspace.saver.settle(file)}>
+        Dismiss
       </button>
     </div>
   );

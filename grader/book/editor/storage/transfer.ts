@@ -1,5 +1,4 @@
 /* Exports and imports the reader's work, as an archive that `npm run pack` and `npm run unpack` use too. */
-import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 import { loadStubs } from "#book/client/code-check.ts";
 import { course } from "#book/client/course-path.ts";
 import { createElement } from "#book/client/create-element.ts";
@@ -19,7 +18,9 @@ import {
 import { describePassingCode, findPassingCode } from "#engine/progress/passing-code.ts";
 import { noProgressNote, planProgressImport } from "#engine/progress/transfer.ts";
 import { pluralize } from "#lib/text";
+import { isValidText } from "#support/decode-text.ts";
 import { readBrowserFiles } from "./file-storage.ts";
+import { saveCurrentPasses } from "./passes.ts";
 import { WorkspaceFiles } from "./workspace-files.ts";
 
 /** The number of characters that an import must leave free in the browser's storage, so that typing can still be saved. */
@@ -48,6 +49,7 @@ export async function importWork({ slug }: WorkspaceFiles, uploads: readonly Fil
     await workspace.replaceConfirmed(new Map([[file, text]]), "before the import");
   const kept = plan.progress === undefined ? [noProgressNote] : await addProgress(plan.progress);
   recheckProgress();
+  for (const workspace of await WorkspaceFiles.listOpen()) await saveCurrentPasses(workspace);
   const failure = plan.changes.map(({ workspace }) => workspace.saver.failure).find(Boolean);
   const lines = [
     `Imported ${pluralize(plan.changes.length, "changed file")}${plan.progress ? " and the progress" : ""}.`,
@@ -95,7 +97,8 @@ async function planImport(slug: string, uploads: readonly File[]) {
   // Each entry of the progress is stored under a longer key than it has in the archive.
   let length = 3 * JSON.stringify(progress ?? {}).length;
   for (const [path, bytes] of files) {
-    assertUnicode(path, bytes);
+    // The browser stores text, so it would lose any bytes that aren't valid.
+    if (!isValidText(bytes)) throw new Error(`${path} isn't Unicode text. Save it as UTF-8, and try again.`);
     const text = decodeWorkFile(bytes) as string;
     const [, folder = "", file = ""] = /^exercises\/(?:([^/]+)\/)?(.*)$/.exec(path) ?? [];
     const workspace = await WorkspaceFiles.open(folder);
@@ -114,15 +117,6 @@ async function planImport(slug: string, uploads: readonly File[]) {
       "Your browser's storage for this site has no room for it. In a clone, use npm run unpack.",
     );
   return { changes, skipped, progress };
-}
-
-/** The browser stores text, so it would lose any bytes that aren't valid. */
-function assertUnicode(path: string, bytes: Uint8Array): void {
-  try {
-    new TextDecoder(getBOMEncoding(bytes) ?? "utf-8", { fatal: true }).decode(bytes);
-  } catch {
-    throw new Error(`${path} isn't Unicode text. Save it as UTF-8, and try again.`);
-  }
 }
 
 function hasRoom(length: number): boolean {

@@ -3,7 +3,7 @@ import { isLocalServer } from "#book/client/local-api.ts";
 import { waitForScores } from "#book/client/progress.ts";
 import { addLayers, type LayerReader } from "#engine/compiler/add-layers.ts";
 import type { SourceFile, SubmissionSource } from "#engine/compiler/submission.ts";
-import type { FileBackup } from "#engine/course/backups/backup-store.ts";
+import type { FileBackup, PassBackup } from "#engine/course/backups/backup-store.ts";
 import type { CodePass } from "#engine/course/backups/passed-code.ts";
 import {
   getFileLayer,
@@ -55,8 +55,6 @@ export class WorkspaceFiles {
   readonly saver: FileSaver;
   /** Whether there was no room to back up the code of the latest pass. */
   isPassUnsaved = false;
-  /** The files that the reader has replaced as a whole, until the editor has cleared their undo history. */
-  readonly replaced = new Set<string>();
   readonly #stubs: FileContents;
   readonly #storage: FileStorage;
   readonly #layers = new Map<string, { own: WorkspaceFiles; substitute: UnsealedSubstitute | undefined }>();
@@ -112,13 +110,6 @@ export class WorkspaceFiles {
     for (const listener of this.#statusListeners) listener();
   }
 
-  /** Ends a conflict, either by bringing back the displaced edit or by keeping the file as it is. */
-  async settleConflict(file: string, restoresEdit: boolean): Promise<void> {
-    const text = restoresEdit ? this.saver.conflicts.get(file) : undefined;
-    if (text === undefined || (await this.replace(file, text, "from another tab or program")))
-      this.saver.settle(file);
-  }
-
   /** The files that differ from the stubs. */
   get changed(): FileContents {
     return Object.fromEntries(Object.entries(this.saver.texts).filter(([file]) => this.isChanged(file)));
@@ -139,9 +130,20 @@ export class WorkspaceFiles {
     return this.saver.texts[file] ?? this.#stubs[file] ?? "";
   }
 
+  /** Like `text`, for comparing versions. See `decodeLosslessly`. */
+  exactText(file: string): string {
+    const layer = this.#layers.get(getFileLayer(file) ?? "")?.own;
+    return layer?.exactText(file.slice(layer.slug.length + 1)) ?? this.saver.invalid[file] ?? this.text(file);
+  }
+
   /** Returns the text that a file had before the reader edited it. */
   stub(file: string): string {
     return this.#stubs[file] ?? "";
+  }
+
+  /** Saving a file that isn't valid text would destroy its bytes. */
+  isEditable(file: string): boolean {
+    return this.files.includes(file) && !(file in this.saver.invalid);
   }
 
   isChanged(file: string): boolean {
@@ -183,7 +185,6 @@ export class WorkspaceFiles {
   /** Like `replaceAll`, once the reader has agreed. */
   async replaceConfirmed(texts: ReadonlyMap<string, FileVersion>, reason: string): Promise<void> {
     for (const [file, text] of texts) {
-      if (getText(text) !== this.text(file)) this.replaced.add(file);
       if (typeof text !== "string") await this.saver.restore(file, text, reason);
       if (typeof text !== "string" || text === this.text(file)) continue;
       this.saver.replace(file, text, reason);
@@ -199,7 +200,8 @@ export class WorkspaceFiles {
       const replaced = [...replacements].flatMap(([path, text]) =>
         path.startsWith(folder) ? [[path.slice(folder.length), text]] : [],
       );
-      return { ...(await WorkspaceFiles.open(chapter)).saver.texts, ...Object.fromEntries(replaced) };
+      const { texts, invalid } = (await WorkspaceFiles.open(chapter)).saver;
+      return { ...texts, ...invalid, ...Object.fromEntries(replaced) };
     };
     const layers = listLayerSlugs(slug).map(async (layer) => toLayerFiles(layer, await read(layer)));
     const texts = Object.assign(await read(slug), ...(await Promise.all(layers)));
@@ -207,11 +209,10 @@ export class WorkspaceFiles {
     return parts.map(({ part }) => reply[part]?.code?.fingerprint);
   };
 
-  /** Backs up the texts that have passed, apart from any stubs. */
-  async savePass(texts: FileContents, pass: CodePass): Promise<void> {
-    const changed = Object.entries(texts).filter(([file, text]) => text !== this.stub(file));
+  /** Backs up the `needed` ones among some texts that have passed. */
+  async savePass(texts: FileContents, needed: readonly string[], pass: CodePass): Promise<void> {
     const results = await Promise.all(
-      changed.map(([file, text]) => this.#storage.addPassedFile(file, text, pass)),
+      needed.map((file) => this.#storage.addPassedFile(file, texts[file] ?? "", pass)),
     );
     this.isPassUnsaved = results.includes(false);
     this.#notify();
@@ -220,6 +221,11 @@ export class WorkspaceFiles {
   /** Returns a file's backups, newest first. */
   async listBackups(file: string): Promise<FileBackup[]> {
     return (await this.#storage.listBackups(file)).sort((a, b) => b.time - a.time);
+  }
+
+  /** Returns the chapter's passes, in no particular order. */
+  listPasses(): Promise<PassBackup[]> {
+    return this.#storage.listPasses();
   }
 
   reset(file: string): void {

@@ -36,7 +36,8 @@ export function locateWork(
     new UsageError(
       `${name} has work in both ${a} and ${b}. Extract it if it is an archive, and choose one of them.`,
     );
-  const paths = allPaths.filter((path) => !isClutter(path));
+  // A backup's folder has its label in reason.txt.
+  const paths = allPaths.filter((path) => !isClutter(path) && !/^[^/]+\/reason\.txt$/.test(path));
   // A workbook has other folders named exercises, such as those in its backups, but they are deeper.
   const getDepth = (root: string) => root.split("/").length;
   const roots = paths.flatMap(

@@ -6,8 +6,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { hashString } from "#lib/random";
-import { decodeText } from "#support/decode-text.ts";
+import { decodeLikeRelease23, decodeLosslessly, decodeText, isValidText } from "#support/decode-text.ts";
 import { isFolder, writeFileAtomic } from "#support/files.ts";
+import { toExercisePath } from "../layers.ts";
 import { folders } from "../paths.ts";
 import { encodeLike } from "./encode-like.ts";
 import { type CodePass, describeCodePass, formatPassName, parsePassName } from "./passed-code.ts";
@@ -23,6 +24,14 @@ export interface FileBackup {
   readonly passed?: string | undefined;
   /** For a backup on disk, the hash by which `findBackup` knows its bytes. Files with the same text can differ in those. */
   readonly checksum?: number;
+  /** If those bytes aren't valid text, what `decodeLosslessly` and `decodeLikeRelease23` make of them. */
+  readonly exactText?: string;
+  readonly release23Text?: string;
+}
+
+/** One version of all the files that a part needed when it passed. */
+export interface PassBackup extends CodePass {
+  readonly files: { readonly [file: string]: FileBackup };
 }
 
 /** The folder of all backups. */
@@ -62,35 +71,50 @@ export function writePassedFile(root: string, path: string, text: string, pass: 
   writeFileAtomic(target, bytes);
 }
 
+function listBackupNames(root: string): string[] {
+  return isFolder(join(root, backupsFolder)) ? readdirSync(join(root, backupsFolder)) : [];
+}
+
+function readBackup(root: string, name: string, path: string): FileBackup | undefined {
+  const folder = join(root, backupsFolder, name);
+  const bytes = readBytes(join(folder, path));
+  if (!bytes) return undefined;
+  const content = {
+    text: decodeText(bytes),
+    checksum: hashBytes(bytes),
+    ...(!isValidText(bytes) && {
+      exactText: decodeLosslessly(bytes),
+      release23Text: decodeLikeRelease23(bytes),
+    }),
+  };
+  const pass = parsePassName(name);
+  if (pass) return { ...content, time: statSync(join(folder, path)).mtimeMs, reason: describeCodePass(pass) };
+  const time = Date.parse(name.replace(/T(\d\d)-(\d\d)-(\d\d)-/, "T$1:$2:$3."));
+  const reason = readBytes(join(folder, reasonFile))?.toString().trim() ?? "";
+  return Number.isNaN(time) ? undefined : { ...content, time, reason };
+}
+
 /** Returns a file's backups, in no particular order. */
 export function readBackups(root: string, path: string): FileBackup[] {
-  const parent = join(root, backupsFolder);
-  return (isFolder(parent) ? readdirSync(parent) : []).flatMap((name): FileBackup | [] => {
-    const time = Date.parse(name.replace(/T(\d\d)-(\d\d)-(\d\d)-/, "T$1:$2:$3."));
-    const bytes = readBytes(join(parent, name, path));
-    if (!bytes) return [];
-    const content = { text: decodeText(bytes), checksum: hashBytes(bytes) };
+  return listBackupNames(root).flatMap((name) => readBackup(root, name, path) ?? []);
+}
+
+/** Returns the passes of a chapter, in no particular order. */
+export function readPasses(root: string, slug: string): PassBackup[] {
+  return listBackupNames(root).flatMap((name) => {
     const pass = parsePassName(name);
-    if (pass)
-      return { ...content, time: statSync(join(parent, name, path)).mtimeMs, reason: describeCodePass(pass) };
-    const reason =
-      readBytes(join(parent, name, reasonFile))
-        ?.toString()
-        .trim() ?? "";
-    return Number.isNaN(time) ? [] : { ...content, time, reason };
+    const folder = join(root, backupsFolder, name, toExercisePath(slug, ""));
+    if (!pass || !isFolder(folder)) return [];
+    const files = readdirSync(folder)
+      .filter((file) => file.endsWith(".ts"))
+      .map((file) => [file, readBackup(root, name, toExercisePath(slug, file))]);
+    return { ...pass, files: Object.fromEntries(files) };
   });
 }
 
-/** Returns the exact bytes of the newest backup of a file that matches. */
-export function findBackup(
-  root: string,
-  path: string,
-  isMatch: (text: string, checksum: number) => boolean,
-): Buffer | undefined {
-  const parent = join(root, backupsFolder);
-  // The folders that are named after a time come last, and so are preferred.
-  return (isFolder(parent) ? readdirSync(parent) : [])
-    .sort((a, b) => Number(/^\d/.test(a)) - Number(/^\d/.test(b)) || a.localeCompare(b))
-    .flatMap((name) => readBytes(join(parent, name, path)) ?? [])
-    .findLast((bytes) => isMatch(decodeText(bytes), hashBytes(bytes)));
+/** Returns the exact bytes of a file's backup. */
+export function findBackup(root: string, path: string, checksum: number | undefined): Buffer | undefined {
+  return listBackupNames(root)
+    .flatMap((name) => readBytes(join(root, backupsFolder, name, path)) ?? [])
+    .find((bytes) => hashBytes(bytes) === checksum);
 }

@@ -1,5 +1,5 @@
 import { type ILCSResult, LCS } from "node-diff3";
-import { decodeText } from "#support/decode-text.ts";
+import { decodeLosslessly, decodeText } from "#support/decode-text.ts";
 
 const splitLines = (text: string) => text.split(/(?<=\n)/);
 
@@ -9,7 +9,9 @@ const splitLines = (text: string) => text.split(/(?<=\n)/);
  */
 export function encodeLike(text: string, original: Buffer | undefined): Buffer {
   if (!original) return Buffer.from(text);
-  if (decodeText(original) === text) return original;
+  // The code of a pass comes from `decodeLosslessly`.
+  const oldText = /[\uf780-\uf7ff]/.test(text) ? decodeLosslessly(original) : decodeText(original);
+  if (oldText === text) return original;
   const mark = Buffer.from(/^(fffe|feff|efbbbf)?/.exec(original.toString("hex", 0, 3))?.[0] ?? "", "hex");
   const isUtf16 = mark.length === 2;
   // A string in either of these encodings holds any bytes unchanged.
@@ -19,7 +21,7 @@ export function encodeLike(text: string, original: Buffer | undefined): Buffer {
   const oldLines = splitLines(swap(original.subarray(mark.length)).toString(units));
   const lines = splitLines(text);
   const kept: (string | undefined)[] = [];
-  let match: ILCSResult | null = LCS(splitLines(decodeText(original)), lines);
+  let match: ILCSResult | null = LCS(splitLines(oldText), lines);
   for (; match; match = match.chain) kept[match.buffer2index] = oldLines[match.buffer1index];
   let previous = oldLines[0] ?? "";
   const encoded = lines.map((line, i) => {

@@ -3,44 +3,47 @@
  * except for typing over what the book itself saved.
  *
  * Another program can overwrite a file at any time, even while the book is closed. So the book's last save has a copy, which
- * becomes a backup once the file turns out to differ. Paths are relative to the workbook, with forward slashes.
+ * becomes a backup once the file turns out to differ. So does any version that this process has read.
+ * Paths are relative to the workbook, with forward slashes.
  */
 import { existsSync, mkdirSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { decodeText } from "#support/decode-text.ts";
+import { decodeLosslessly, decodeText, isValidText } from "#support/decode-text.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { moveFile, removePath } from "#support/move-file.ts";
 import { toExercisePath } from "../layers.ts";
 import { folders } from "../paths.ts";
 import { backupsFolder, readBytes, writeBackup } from "./backup-store.ts";
+import { editReasons, isEditReason } from "./edit-reasons.ts";
 import { encodeLike } from "./encode-like.ts";
-import { isOverwritten } from "./overwritten.ts";
 
-/** Locates the book's last save, the text that its edits began from, the lines of its saves since, and an unsettled conflict. */
+/** Locates the book's last save, and the record that another program has replaced such a save. */
 function locateCopies(root: string, path: string) {
   const locate = (folder: string) => join(root, backupsFolder, folder, path);
-  return {
-    lastSave: locate("last-saved-in-the-book"),
-    base: locate("before-editing-in-the-book"),
-    stale: locate("lines-saved-in-the-book"),
-    conflict: locate("conflicts"),
-  };
+  return { lastSave: locate("last-saved-in-the-book"), conflict: locate("conflicts") };
 }
 
 const decode = (bytes: Buffer | undefined) => bytes && decodeText(bytes);
 
-/** Returns a file's bytes. If its text isn't what the book saved last, it backs that up, and records any conflict. */
+/** The version of each file that this process has read last, unless it has written one since, by absolute path. */
+const lastRead = new Map<string, { readonly bytes: Buffer; readonly time: Date }>();
+
+/** Returns a file's bytes. If another program has changed them, it backs up the version before. */
 function readAndCompare(root: string, path: string): Buffer | undefined {
-  const copies = locateCopies(root, path);
-  const bytes = readBytes(join(root, path));
-  const ours = readBytes(copies.lastSave);
-  if (ours === undefined || decode(ours) === decode(bytes)) return bytes;
-  writeBackup(root, [[path, ours]], "before another program changed it", statSync(copies.lastSave).mtime);
-  const [base = "", stale = ""] = [copies.base, copies.stale].map((copy) => decode(readBytes(copy)));
-  const edit = { base, text: decodeText(ours), stale };
-  const displacedBy = decode(bytes) ?? "";
-  if (isOverwritten(edit, displacedBy)) writeConflict(root, path, JSON.stringify({ ...edit, displacedBy }));
-  removePath(copies.lastSave);
+  const { lastSave } = locateCopies(root, path);
+  const location = join(root, path);
+  const bytes = readBytes(location);
+  const ours = readBytes(lastSave);
+  const known = lastRead.get(location);
+  // Release 2.3 kept its copy without the file's line endings and byte order mark.
+  if (ours && decodeLosslessly(ours) !== (bytes && decodeLosslessly(bytes))) {
+    writeBackup(root, [[path, ours]], "before another program changed it", statSync(lastSave).mtime);
+    writeConflict(root, path, JSON.stringify({ text: decodeText(ours) }));
+    removePath(lastSave);
+  } else if (!ours && known && !bytes?.equals(known.bytes))
+    writeBackup(root, [[path, known.bytes]], "before a save from elsewhere", known.time);
+  if (bytes) lastRead.set(location, { bytes, time: statSync(location).mtime });
+  else lastRead.delete(location);
   return bytes;
 }
 
@@ -49,7 +52,7 @@ export function readExercise(root: string, path: string): string | undefined {
   return decode(readAndCompare(root, path));
 }
 
-/** Returns the book's edits that other versions of a chapter's files have displaced, by name. See `parseConflict`. */
+/** Returns the book's saves that were replaced from elsewhere, by the name of a chapter's file. `FileSaver` parses them. */
 export function readConflicts(root: string, slug: string): { [file: string]: string | undefined } {
   const list = (folder: string) =>
     (existsSync(folder) ? readdirSync(folder) : []).filter((name) => name.endsWith(".ts"));
@@ -59,7 +62,7 @@ export function readConflicts(root: string, slug: string): { [file: string]: str
   return Object.fromEntries(list(conflict).map((name) => [name, decode(readBytes(join(conflict, name)))]));
 }
 
-/** Records a displaced edit, which must have a backup. Without a text, it settles the conflict. */
+/** Records a version that was replaced from elsewhere, which must have a backup. Without a text, it removes the record. */
 export function writeConflict(root: string, path: string, text: string | undefined): void {
   const { conflict } = locateCopies(root, path);
   if (text === undefined) removePath(conflict);
@@ -68,7 +71,7 @@ export function writeConflict(root: string, path: string, text: string | undefin
 
 /**
  * Saves a text from the book, unless another program has changed the file since the page read `expected`. Returns the text
- * that the file has afterward.
+ * that the file has afterward. Typing never changes a file that isn't valid text, whose bytes it would destroy.
  *
  * @param reason Labels the backup of the old text. It is absent if the learner has typed over their own typing.
  */
@@ -82,14 +85,9 @@ export function saveFromBook(
   const copies = locateCopies(root, path);
   const old = readAndCompare(root, path);
   const current = decode(old) ?? expected;
-  if (current !== expected) return current;
+  if (current !== expected || (old && !isValidText(old) && isEditReason(reason))) return current;
   const isOwn = existsSync(copies.lastSave);
-  if (!isOwn) writeFileAtomic(copies.base, current);
-  if (old && (reason || !isOwn))
-    writeBackup(root, [[path, old]], reason ?? "before you edited it in the book");
-  // Another editor may have loaded any of the book's saves, and may write it back later.
-  const stale = isOwn ? `${decode(readBytes(copies.stale)) ?? ""}\n${current}` : "";
-  writeFileAtomic(copies.stale, [...new Set(stale.split("\n"))].join("\n"));
+  if (old && (reason || !isOwn)) writeBackup(root, [[path, old]], reason ?? editReasons.typing);
   const bytes = encodeLike(text, old);
   writeExercise(root, path, bytes);
   writeFileAtomic(copies.lastSave, bytes);
@@ -125,6 +123,7 @@ export function replaceFiles(
 
 /** Replaces a file atomically. The temporary file is outside exercises/, so that a kill leaves nothing there. */
 function writeExercise(root: string, path: string, bytes: Uint8Array): void {
+  lastRead.delete(join(root, path));
   // A link to a file elsewhere must remain a link.
   const target = existsSync(join(root, path)) ? realpathSync(join(root, path)) : join(root, path);
   const staged = join(root, folders.state, `changing/${process.pid}`);

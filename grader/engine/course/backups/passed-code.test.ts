@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import { createTestFolder } from "#support/test-folder.ts";
-import type { PartRubric, Rubric } from "../rubric.ts";
 import { readBackups, writePassedFile } from "./backup-store.ts";
-import { findCodePass, listSuperseded, selectPassedFiles } from "./passed-code.ts";
+import { findCodePass, listSuperseded } from "./passed-code.ts";
 
 const root = createTestFolder();
 
@@ -14,13 +13,6 @@ test("a failure is a pass only of the steps that it has newly got past", () => {
     undefined,
   ]);
   expect(findCodePass({ ...failed, status: "passed" }, 2)).toEqual({ part: "90.1" });
-});
-
-test("a pass saves the part's files and the learner's helpers", () => {
-  const parts = [{ file: "a.ts", also: ["b.ts"] }, { file: "c.ts" }] as unknown as PartRubric[];
-  const files = ["a.ts", "b.ts", "c.ts", "helper.ts", "12-raft/log.ts"];
-  const selected = selectPassedFiles({ parts } as unknown as Rubric, parts[0] as PartRubric, files);
-  expect(selected).toEqual(["a.ts", "b.ts", "helper.ts"]);
 });
 
 test("on disk, no pass deletes an earlier one", () => {

@@ -1,13 +1,14 @@
 /*
- * Decides which code is saved when a step or a part passes, in the terminal and in the book. Each step and each part has
- * one such backup, which becomes an ordinary one when other code passes it.
+ * Names the code that is saved when a step or a part passes, in the terminal and in the book. Such a backup has all the files
+ * that the part needs. A step has one, which becomes an ordinary one when other code passes it. A part has one for each design.
  */
-import { listPartFiles, type PartRubric, type Rubric } from "../rubric.ts";
 
 /** A part that has passed or, with `step`, one that has passed up to that step. */
 export interface CodePass {
   readonly part: string;
   readonly step?: number | undefined;
+  /** That of the code which passed the whole part. Releases up to 2.4 kept only the latest, without this. */
+  readonly fingerprint?: number | undefined;
 }
 
 /** Returns the pass in a verdict, if it has one. Steps that had passed before don't count, or every failure would be one. */
@@ -16,30 +17,30 @@ export function findCodePass(
     part,
     status,
     passedSteps = 0,
-  }: { readonly part: string; readonly status: string; readonly passedSteps?: number | undefined },
+    code,
+  }: {
+    readonly part: string;
+    readonly status: string;
+    readonly passedSteps?: number | undefined;
+    readonly code?: { readonly fingerprint: number } | undefined;
+  },
   stepsBefore = 0,
 ): CodePass | undefined {
-  if (status === "passed") return { part };
+  if (status === "passed") return { part, fingerprint: code?.fingerprint };
   return passedSteps > stepsBefore ? { part, step: passedSteps } : undefined;
 }
 
-/** Selects the files to save from a chapter's: the part's own, and the helpers that belong to no part. */
-export function selectPassedFiles({ parts }: Rubric, part: PartRubric, files: readonly string[]): string[] {
-  const foreign = parts
-    .flatMap(listPartFiles)
-    .filter((file) => !part.spreads && !listPartFiles(part).includes(file));
-  return files.filter((file) => /^[\w-]+\.ts$/.test(file) && !foreign.includes(file));
-}
-
-/** Returns the name under which a pass is stored, such as "passed-04.2" or "passed-04.2-step-3". */
-export function formatPassName({ part, step }: CodePass): string {
-  return `passed-${part}${step === undefined ? "" : `-step-${step}`}`;
+/** Returns the name under which a pass is stored, such as "passed-04.2_1234" or "passed-04.2-step-3". */
+export function formatPassName({ part, step, fingerprint }: CodePass): string {
+  if (step !== undefined) return `passed-${part}-step-${step}`;
+  return fingerprint === undefined ? `passed-${part}` : `passed-${part}_${fingerprint}`;
 }
 
 /** Reads a name from `formatPassName`. Returns undefined for any other string. */
 export function parsePassName(name: string): CodePass | undefined {
-  const [, part, step] = /^passed-(\d\d\.\d+)(?:-step-(\d+))?$/.exec(name) ?? [];
-  return part === undefined ? undefined : { part, step: step === undefined ? undefined : Number(step) };
+  const [, part, ...numbers] = /^passed-(\d\d\.\d+)(?:-step-(\d+)|_(-?\d+))?$/.exec(name) ?? [];
+  const [step, fingerprint] = numbers.map((digits) => (digits ? Number(digits) : undefined));
+  return part === undefined ? undefined : { part, step, fingerprint };
 }
 
 /**
@@ -49,7 +50,7 @@ export function parsePassName(name: string): CodePass | undefined {
 export function listSuperseded(pass: CodePass, names: readonly string[]): string[] {
   const getStep = (name: string) => parsePassName(name)?.step ?? 0;
   const steps = names.filter(
-    (name) => pass.step === undefined && name.startsWith(`${formatPassName(pass)}-step-`),
+    (name) => pass.step === undefined && name.startsWith(`passed-${pass.part}-step-`),
   );
   return steps.sort((a, b) => getStep(a) - getStep(b)).slice(0, -1);
 }
