@@ -33,7 +33,7 @@ export function WorkbenchMenu(model: WorkbenchModel & { readonly otherFiles: rea
         {renderCommand("All tests", "", () => model.showPanel("tests"))}
         {renderCommand("Grade the whole chapter", "", () => model.submit(true))}
         {renderCommand("Find and replace", "", () => model.editor.current?.openSearch())}
-        {renderCommand("Show the rules of later steps", "", unfoldRules)}
+        {renderCommand("Show the rules of other steps", "", unfoldRules)}
         {renderCommand("Close the editor", "", closeWorkbench)}
         <hr />
         {model.otherFiles.map((name) => renderCommand(`Open ${name}`, "", () => model.navigation.open(name)))}

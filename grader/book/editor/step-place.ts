@@ -37,7 +37,8 @@ const typeScriptParser = parser.configure({ dialect: "ts" });
 
 /**
  * Returns the first function or file that exists among those that the instructions name, or else that the step names,
- * or else the part's next `todo`. Within a function or a file, that is the line of its `todo`, if it has one.
+ * or else the part's next `todo`. Within a function or a file, that is the line of its `todo`, if it has one. In a function that
+ * is too long for the screen, it is the first line with other code that the instructions name, unless that is near the top.
  *
  * @param texts The reader's files, starting with those of the part.
  * @param order The part's functions in the order in which they are taught, as in "Participant.#commit".
@@ -70,7 +71,10 @@ export function findStepPlace(
   if (!region) return undefined;
   if (region.kind === "file" && !hasTodo(region)) return { file: region.file };
   const text = texts.get(region.file) ?? "";
-  const line = text.slice(0, region.from + Math.max(0, findTodo(region))).split("\n").length;
+  const start = text.slice(0, region.from + Math.max(0, findTodo(region))).split("\n").length;
+  const body = text.slice(region.from, region.to).split("\n");
+  const line =
+    start + (region.kind === "function" && !hasTodo(region) ? findLandmark(body, instructions) : 0);
   return {
     file: region.file,
     line,
@@ -80,6 +84,18 @@ export function findStepPlace(
         [line - 1]?.trim()
         .replace(/^return /, "") === `${call};`,
   };
+}
+
+/** The number of lines that the editor is sure to show on a laptop, below a quoted rule and above a result. */
+export const linesInSight = 16;
+
+/** Returns the index of the line at which to open a function that is written. */
+function findLandmark(lines: readonly string[], mentions: readonly string[]): number {
+  const indexes = mentions.map((name) =>
+    lines.findIndex((line) => line.match(/#?\w+/g)?.includes(toName(name))),
+  );
+  const first = indexes.find((index) => index > 0) ?? 0;
+  return lines.length > linesInSight && first >= linesInSight / 2 ? first : 0;
 }
 
 /** Reduces "exercises/05-partitioning/ring.ts" to "ring.ts", and "this.#check(ctx)" to "#check". */

@@ -1,5 +1,6 @@
 /* Turns our code before and after a step into the last hint. */
 import { diffComm } from "node-diff3";
+import { joinWords } from "#lib/text";
 import { type CodeDeclaration, splitIntoDeclarations } from "../compiler/declarations.ts";
 import type { HintedEdit } from "../course/hints.ts";
 import type { PartRubric } from "../course/rubric.ts";
@@ -68,13 +69,60 @@ export function describeEdit(
   }));
   if (diff.length > 0) {
     const next = own.changes[number + 1];
-    const note = `With this edit, our code also passes step ${number + 1}.`;
-    return { excerpts: [...diff, ...named], ...(next && Object.keys(next).length === 0 && { note }) };
+    const helpers = explainHelpers(getOurFiles(steps, part, number - 1), after, theirs, steps.stubs);
+    const passesNext = next && Object.keys(next).length === 0;
+    const note = [
+      ...helpers.notes,
+      ...(passesNext ? [`With this edit, our code also passes step ${number + 1}.`] : []),
+    ].join(" ");
+    const quoted = helpers.excerpts.filter(({ lines }) =>
+      named.every((other) => other.lines[0]?.text !== lines[0]?.text),
+    );
+    return { excerpts: [...diff, ...named, ...quoted], ...(note && { note }) };
   }
   const opening = "Our code already passes this step, so there is no edit.";
   return named.length > 0
     ? { note: `${opening} Here is our version of what the recipe names.`, excerpts: named }
     : { note: `${opening} Here is what we have written for this part so far.`, excerpts: diffFrom(0) };
+}
+
+const shorten = (name: string) => name.replace(/.*\./, "");
+const calls = (caller: CodeDeclaration, { name }: CodeDeclaration) =>
+  name.includes(".") ? caller.properties.has(shorten(name)) : caller.variables.has(name);
+const findSame = (list: readonly CodeDeclaration[], { file, name }: CodeDeclaration) =>
+  list.find((other) => other.file === file && other.name === name);
+
+/**
+ * A lesson leaves the choice of helpers to the learner, so an edit may change or call one of ours that their code lacks. This
+ * leads to each changed one from the functions of the stub, and quotes each one that the edit begins to call.
+ */
+function explainHelpers(
+  ...versions: [before: StepTexts, after: StepTexts, theirs: StepTexts, stubs: StepTexts]
+) {
+  const [before = [], after = [], theirs = [], stubs = []] = versions.map(listFunctions);
+  const isChanged = (found: CodeDeclaration) =>
+    findSame(before, found)?.code !== findSame(after, found)?.code;
+  const lacking = before.filter((found) => !findSame(stubs, found) && !findSame(theirs, found));
+  const notes = lacking.filter(isChanged).map((helper) => {
+    const callers = new Set([helper]);
+    for (const found of callers)
+      if (lacking.includes(found)) for (const caller of before) if (calls(caller, found)) callers.add(caller);
+    const names = [...callers].filter((found) => !lacking.includes(found)).map(({ name }) => shorten(name));
+    const origin = names.length > 0 ? `, which we reach from ${joinWords([...new Set(names)])}` : "";
+    return `${shorten(helper.name)} is a helper of ours${origin}. Make its change wherever your code does that job.`;
+  });
+  const beginsToCall = (caller: CodeDeclaration, helper: CodeDeclaration) => {
+    const old = findSame(before, caller);
+    return calls(caller, helper) && !(old && calls(old, helper));
+  };
+  const excerpts = lacking
+    .filter((helper) => after.some((caller) => beginsToCall(caller, helper)))
+    .flatMap((helper) => findSame(after, helper) ?? [])
+    .map(({ file, source }) => ({
+      place: `${file}, a helper of ours that this edit calls`,
+      lines: markLines(" ", source.split("\n")),
+    }));
+  return { notes, excerpts };
 }
 
 /**
@@ -88,11 +136,8 @@ function listInvolvedCode(
   suspects: HintedEdit["suspects"],
 ): CodeDeclaration[] {
   const [stubs = [], ours = [], theirs = []] = [stubTexts, ourTexts, theirTexts].map(listFunctions);
-  const shorten = (name: string) => name.replace(/.*\./, "");
   const findIn = (list: readonly CodeDeclaration[], { file, name }: { file: string; name: string }) =>
     list.filter((found) => `/${file}`.endsWith(`/${found.file}`) && shorten(found.name) === shorten(name));
-  const calls = (caller: CodeDeclaration, { name }: CodeDeclaration) =>
-    name.includes(".") ? caller.properties.has(shorten(name)) : caller.variables.has(name);
   const suspected = new Set(suspects.flatMap(({ file, function: name }) => findIn(theirs, { file, name })));
   for (const found of suspected)
     if (findIn(ours, found).length === 0)
@@ -144,7 +189,7 @@ function listEarlyCode(
 function listFunctions(texts: StepTexts): CodeDeclaration[] {
   return Object.entries(texts)
     .flatMap(([file, text]) => splitIntoDeclarations(file, text))
-    .filter(({ kind }) => ["value", "method", "private"].includes(kind));
+    .filter(({ kind, name }) => name !== "" && ["value", "method", "private"].includes(kind));
 }
 
 function markLines(sign: EditLine["sign"], texts: readonly string[] = []): EditLine[] {

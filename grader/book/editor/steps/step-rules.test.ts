@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { loadRubrics, readPristineStubs } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { listStepHeadings } from "#engine/course/rubric.ts";
-import { isLaterRule, listChapterRules, listStepRules, locateRule } from "./step-rules.ts";
+import { listChapterRules, listStepRules, locateRule } from "./step-rules.ts";
 
 const stub = `/**
  * A server, which has nothing to do until
@@ -27,13 +27,6 @@ test("a rule runs from its label to the next topic", () => {
     ["90.2", [2, 3, 4], "Steps 2 to 4:  - counts."],
     ["90.10", [1, 3], "90.10, steps 1 and 3: survives."],
   ]);
-});
-
-test("a rule is for later until its part and its first step are reached", () => {
-  const judge = (part: string, step: number) => rules.map((rule) => isLaterRule(rule, part, step));
-  expect(judge("90.2", 1)).toEqual([false, true, true]);
-  expect(judge("90.2", 2)).toEqual([false, false, true]);
-  expect(judge("90.10", 1)).toEqual([false, false, false]);
 });
 
 test("a rule is found after reindenting, but not once the reader has reworded it", () => {

@@ -58,15 +58,6 @@ export function listChapterRules(
   });
 }
 
-/** Returns whether a rule comes into force only after a step. */
-export function isLaterRule(
-  { part, steps: [first = 0] }: StepRule,
-  currentPart: string,
-  step: number,
-): boolean {
-  return (part.localeCompare(currentPart, "en", { numeric: true }) || first - step) > 0;
-}
-
 /** Finds a rule in a text, however it is wrapped or indented there. One that the reader has reworded is no longer ours to hide. */
 export function locateRule({ lines }: StepRule, text: string): { from: number; to: number }[] {
   const words = lines.join(" ").trim().split(/\s+/);

@@ -61,7 +61,7 @@ describeBook("the editor opens on the current step", () => {
     const code = page.locator(".cm-content");
     await code.getByText("Step 1").first().waitFor();
     await expect.poll(() => code.innerText()).not.toMatch(/Step [234]/);
-    await code.getByRole("button", { name: "Show the rules of later steps" }).first().click();
+    await code.getByRole("button", { name: "Show the rules of other steps" }).first().click();
     await expect.poll(() => code.innerText()).toContain("Step 2");
     await expect.poll(() => page.evaluate("Object.keys(localStorage).join()")).not.toContain("#work/");
   });

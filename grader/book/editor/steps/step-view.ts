@@ -1,4 +1,4 @@
-/* Arranges the editor for a step, without changing its text: later rules are folded, and the step's own are in sight. */
+/* Arranges the editor for a step, without changing its text: other steps' rules are folded, and the step's own are in sight. */
 import { codeFolding, foldEffect, foldKeymap, unfoldAll } from "@codemirror/language";
 import { type Extension, type Line, type Range, StateEffect, StateField, type Text } from "@codemirror/state";
 import {
@@ -10,6 +10,7 @@ import {
   WidgetType,
 } from "@codemirror/view";
 import { createElement } from "#book/client/create-element.ts";
+import { linesInSight } from "../step-place.ts";
 import { locateRule, type StepRule } from "./step-rules.ts";
 
 /** Repeats rules above the line to edit, since their comment is too far from it. */
@@ -27,7 +28,10 @@ class RuleQuote extends WidgetType {
   }
 
   toDOM(): HTMLElement {
-    return createElement("div", { className: "rule-quote", role: "note" }, this.#text);
+    const pieces = this.#text
+      .split("`")
+      .map((piece, i) => (i % 2 ? createElement("code", {}, piece) : piece));
+    return createElement("div", { className: "rule-quote", role: "note" }, ...pieces);
   }
 }
 
@@ -41,7 +45,7 @@ const ruleMarks = StateField.define<DecorationSet>({
 });
 
 function createPlaceholder(_: EditorView, onclick: (event: Event) => void): HTMLElement {
-  const textContent = "Show the rules of later steps";
+  const textContent = "Show the rules of other steps";
   return createElement("button", { type: "button", className: "later-rules", textContent, onclick });
 }
 
@@ -66,10 +70,10 @@ export function foldRules(view: EditorView, rules: readonly StepRule[]): void {
   view.dispatch({ effects: [setRuleMarks.of(Decoration.none), ...folds.map((fold) => foldEffect.of(fold))] });
 }
 
-/** Returns a position on the last line that must be in sight. A function that is written goes on below the cursor. */
+/** Returns a position on the last line that should be in sight: the one after a `todo`, or else the end of the cursor's function. */
 function findLastWanted(doc: Text, { number, text }: Line): number {
-  const last = Math.min(doc.lines, number + (text.includes("todo(") ? 1 : 10));
-  const closing = new RegExp(`^\\s{0,${text.search(/\S|$/)}}\\}`);
+  const last = Math.min(doc.lines, text.includes("todo(") ? number + 1 : Infinity);
+  const closing = text.startsWith(" ") ? /^ {0,2}\};?$/ : /^\};?$/;
   let end = Math.min(last, number + 1);
   while (end < last && !closing.test(doc.line(end).text)) end++;
   return doc.line(end).from;
@@ -110,9 +114,11 @@ export async function showStepStart(view: EditorView, rules: readonly StepRule[]
   }
   // Failing a start, this shows as much as fits of what comes before the line.
   const block = view.lineBlockAtHeight(Math.max(0, findHighestTop()));
+  // A cursor in the middle of a function needs the lines that lead up to it.
+  const lead = /^ {4}/.test(line.text) && !line.text.includes("todo(") ? linesInSight / 2 : 0;
   const fallback = Math.min(
     findHighestTop() <= block.top ? block.top : block.bottom,
-    view.lineBlockAt(line.from).top,
+    view.lineBlockAt(doc.line(Math.max(1, line.number - lead)).from).top,
   );
   view.scrollDOM.scrollTop = start === undefined ? fallback : view.lineBlockAt(start).top;
 }

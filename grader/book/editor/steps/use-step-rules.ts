@@ -4,7 +4,7 @@ import type { CodeEditor } from "../code-mirror.ts";
 import type { ShownLesson } from "../lesson.ts";
 import type { EditorPlace } from "../navigation.ts";
 import type { WorkspaceFiles } from "../storage/workspace-files.ts";
-import { isLaterRule, listChapterRules } from "./step-rules.ts";
+import { listChapterRules } from "./step-rules.ts";
 import { foldRules, showStepStart } from "./step-view.ts";
 
 /** Keeps the editor on the step that the lesson shows. Call it after the hook that opens `place`. */
@@ -22,16 +22,16 @@ export function useStepRules(
       ),
     [],
   );
+  const current = rules.filter((rule) => rule.part === part && rule.steps.includes(step ?? 0));
   /** The step for which each file was last folded. What the reader unfolds stays open until the next one. */
   const folded = useRef(new Map<string, string>());
   useEffect(() => {
     if (folded.current.get(place.file) === `${part}/${step}`) return;
     folded.current.set(place.file, `${part}/${step}`);
-    const later = rules.filter((rule) => step !== undefined && isLaterRule(rule, part, step));
-    if (editor.current) foldRules(editor.current.view, later);
+    const others = rules.filter((rule) => step !== undefined && !current.includes(rule));
+    if (editor.current) foldRules(editor.current.view, others);
   }, [place, part, step]);
   useEffect(() => {
-    const current = rules.filter((rule) => rule.part === part && rule.steps.includes(step ?? 0));
     // A rule that spans several steps is news only in the first.
     const added = current.filter(({ steps }) => steps[0] === step);
     if (place.isStepStart && editor.current)

@@ -2,7 +2,6 @@ import type { StepPlans } from "#engine/variants/step-plans.ts";
 
 /** The order in which a learner writes the reference solution of each part with steps. */
 export const stepPlans: StepPlans = {
-  "01.1": { "server.ts": { 1: ["*"], 2: ["add"], 3: [/if \(value < 0/], 4: [/ctx.disk.sync/] } },
   "01.3": { "histories.ts": { 1: ["*"], 2: ["judgeHistory"] } },
   "01.5": {
     "proxy.ts": {
