@@ -66,7 +66,7 @@ async function checkBook({ goto, evaluate }: BrowserTab): Promise<void> {
   expect(Math.abs(offset as number)).toBeLessThan(1.5);
 
   await goto(`${book.base}index.html`);
-  await readText("#begin").toMatch(/^Continue with 01\.2/);
+  await readText("#exercise").toMatch(/^Work on 01\.2/);
   await poll(`document.querySelectorAll(".hero .drawing .server-name").length`).toBeGreaterThan(0);
 
   const attack = await prepareAttack(book.base);

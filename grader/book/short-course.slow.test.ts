@@ -87,10 +87,9 @@ describeInBrowser("the short course", () => {
 
   test("is what Continue leads through, until it says that the course is complete", async () => {
     const page = await openCover();
-    const visited = ["01.1"];
+    const visited: string[] = [];
     const readings: string[] = [];
     const button = page.locator("#begin");
-    await passPart(page, "01.1");
     while (!(await button.innerText()).includes("The short course is complete")) {
       const part = /\d\d\.\d+/.exec(await button.innerText())?.[0];
       if (part) {

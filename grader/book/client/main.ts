@@ -66,6 +66,19 @@ document.addEventListener("keydown", (event) => {
   }
 });
 
+// In these places the first click of a double click puts something new under the pointer, which the reader hasn't seen yet.
+const changingControls =
+  ":is(.quiz, .predict, .pager, #outcome, #hints, .puzzle-next) :is(a, button), #skip-reading, .reveals";
+document.addEventListener(
+  "click",
+  (event) => {
+    if (event.detail < 2 || !(event.target as Element).closest(changingControls)) return;
+    event.preventDefault();
+    event.stopPropagation();
+  },
+  { capture: true },
+);
+
 const deck = document.querySelector<HTMLElement>("[data-deck]");
 enableContinue();
 if (!deck) enablePaging();

@@ -16,6 +16,7 @@ import {
   hasBegunReading,
   hasReadCore,
   isDue,
+  type Readable,
   skipReading,
 } from "./reading/reading-progress.ts";
 
@@ -26,12 +27,13 @@ const selectAll = <E extends Element = HTMLElement>(selector: string) => [
 ];
 
 const button = document.querySelector<HTMLAnchorElement>("#begin");
-const invitation = { text: button?.textContent ?? "", href: button?.href ?? "" };
-
 const skipButton = document.querySelector<HTMLElement>("#skip-reading");
+/** The link beside Continue, which starts as an invitation to the first part. */
+const exerciseLink = document.querySelector<HTMLAnchorElement>("#exercise");
+const invitation = { text: exerciseLink?.textContent ?? "", href: exerciseLink?.getAttribute("href") ?? "" };
 
-/** The reading that the path has reached, if any, and the address to which Continue leads. */
-let offer: (BookmarkTarget & { readonly reading: PathReading | undefined }) | undefined;
+/** The first reading or lesson that is due, if any, and the address to which Continue leads. */
+let offer: (BookmarkTarget & { readonly reading: Readable | undefined }) | undefined;
 
 /** Returns whether the path has reached the section with this ID. */
 export const isOffered = (id: string) => offer?.reading !== undefined && getReadingId(offer.reading) === id;
@@ -40,8 +42,9 @@ export const isOffered = (id: string) => offer?.reading !== undefined && getRead
 export function showPath(path: BookPath, isStarted: boolean): void {
   const latest = findPlaceOnPath(readProgress(), path);
   const next = path.findNext(latest);
-  const reading = findNextReading(path, latest);
-  const current = getChapterNumber((reading ?? next)?.chapter ?? "");
+  const due = path.findFirstDue(isDue);
+  const target = due ?? next;
+  const current = getChapterNumber(target?.chapter ?? "");
   showPathInPages(path);
   const wayBack = findWayBack(path, latest);
   for (const link of selectAll<HTMLAnchorElement>(".way-back")) link.href = wayBack;
@@ -59,22 +62,17 @@ export function showPath(path: BookPath, isStarted: boolean): void {
   for (const list of selectAll(".path-stops"))
     list.replaceChildren(...(isStarted || !list.closest(".hero") ? createStops(path, current) : []));
   const hasTyped = readProgress().places[latest ?? ""]?.editedStep !== undefined;
-  const url = reading ? getReadingUrl(reading) : next ? getResumeUrl(next) : "";
+  const part = target && "anchor" in target ? target : undefined;
+  const url = part ? getResumeUrl(part) : target ? getReadingUrl(target) : "";
   const hasBegun = isStarted || hasTyped || hasBookmark(url) || hasBegunReading();
-  // The invitation is to the first part of the book, where a path of the reader's own may not begin.
-  const isInvited = !hasBegun && (path.kind !== "custom" || next === allParts[0]);
-  offer = { reading, url, isOneStep: readProgress().places[next?.part ?? ""] !== undefined };
-  skipButton?.toggleAttribute("hidden", isInvited || !reading);
+  offer = { reading: due, url, isOneStep: readProgress().places[part?.part ?? ""] !== undefined };
+  skipButton?.toggleAttribute("hidden", !hasBegun || !due);
+  showExercise(next === target ? undefined : next, hasBegun);
   if (!button) return;
-  if (isInvited) {
-    button.textContent = invitation.text;
-    button.href = invitation.href;
-  } else if (reading) {
-    button.textContent = `${hasBegun ? "Continue" : "Start"} with ${formatReading(reading)}`;
-    button.href = getReadingUrl(reading);
-  } else if (next) {
-    button.textContent = `Continue with ${next.part} ${next.title}`;
-    button.href = getResumeUrl(next);
+  if (target) {
+    const name = part ? `${part.part} ${part.title}` : formatReading(target);
+    button.textContent = `${hasBegun ? "Continue" : "Start"} with ${name}`;
+    button.href = url;
   } else if (!path.ending) {
     button.textContent = "All done. Review with the quizzes";
     button.href = `./${allParts[0]?.chapter}.html#quiz`;
@@ -86,7 +84,17 @@ export function showPath(path: BookPath, isStarted: boolean): void {
   }
 }
 
-/** Returns the first reading that is due. Working on a later part skips it, but looking ahead or regrading an earlier part doesn't. */
+/** Offers an unfinished part beside Continue. */
+function showExercise(next: BookPart | undefined, hasBegun: boolean): void {
+  exerciseLink?.toggleAttribute("hidden", !next);
+  if (!exerciseLink || !next) return;
+  // The invitation is to the first part of the book, where a path of the reader's own may not begin.
+  const isInvited = !hasBegun && next === allParts[0] && invitation.text !== "";
+  exerciseLink.textContent = isInvited ? invitation.text : `Work on ${next.part} ${next.title}`;
+  exerciseLink.href = isInvited ? invitation.href : getResumeUrl(next).replace("#", "?editor#");
+}
+
+/** Returns the first reading that is due after the part that the reader has got to. */
 function findNextReading(path: BookPath, latest: string | undefined): PathReading | undefined {
   const counted = path.listCounted();
   const start = path.parts.findIndex(({ part }) => part === latest);

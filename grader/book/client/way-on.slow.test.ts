@@ -56,6 +56,20 @@ describeBook("the way on", () => {
     await expect.poll(() => isUncovered(item)).toBe(true);
   });
 
+  test("on a phone, nothing covers the caret in a puzzle's editor", async () => {
+    const page = await openPage("guide.html", phone);
+    await page.evaluate(
+      `localStorage["/course/#progress/puzzles/01/one-seat-two-charges"] = '{"fewestMoves":3}'`,
+    );
+    await page.goto(page.url().replace("guide.html", "01-first-node.html#puzzle-one-seat-two-charges"));
+    await page.locator(".page:not([hidden])").getByRole("button", { name: "Switch sides" }).click();
+    await page.locator(".cm-content:focus").waitFor();
+    for (const key of ["ControlOrMeta+End", "Enter", "Enter", "ControlOrMeta+Home"]) {
+      await page.keyboard.press(key);
+      await expect.poll(() => isUncovered(page.locator(".cm-activeLine")), { message: key }).toBe(true);
+    }
+  });
+
   test("in a quiz, Space after an answer skips nothing, and the last button leads to the next chapter", async () => {
     const page = await openPage("01-first-node.html#quiz", phone);
     const quiz = page.locator(".quiz");

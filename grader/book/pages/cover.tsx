@@ -28,9 +28,7 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
   const path = buildDefaultPath(course);
   // A handout may start at a later chapter.
   const first = chapters.find(({ name }) => name.slice(0, 2) === path.chapters[0]);
-  const [start, place] = first?.manifest.invitation
-    ? [first.manifest.invitation, `?editor#${first.parts[0]?.anchor}`]
-    : ["Start reading", ""];
+  const invitation = first?.manifest.invitation;
   const body = (
     <main id="text" tabindex={-1} class="cover">
       <div class="hero">
@@ -41,12 +39,19 @@ export function renderCover(course: readonly CourseChapter[], figure: string, ro
           </h1>
           <p class="pitch">{renderWordings(path, pitch, partialPitch)}</p>
           <PathOffer course={course} />
-          <a id="begin" class="button" href={`./${first?.name}.html${place}`}>
-            {start}
+          <a id="begin" class="button" href={`./${first?.name}.html`}>
+            Start with chapter {path.chapters[0]}
           </a>{" "}
           <button type="button" id="skip-reading" hidden>
             Skip this reading
           </button>
+          <a
+            id="exercise"
+            href={`./${first?.name}.html?editor#${first?.parts[0]?.anchor}`}
+            hidden={!invitation}
+          >
+            {invitation}
+          </a>
           <p class="course-total" />
           <div class="path-stops" />
           <p class="facts">{chapters.length} chapters · graded in your browser · open source</p>

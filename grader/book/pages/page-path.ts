@@ -144,7 +144,9 @@ export class PagePath {
     const { pages } = this.#outline;
     const index = pages.indexOf(page);
     const ahead = step > 0 ? pages.slice(index + 1) : pages.slice(0, index).reverse();
-    const isOnPath = this.#path.chapters.includes(this.#chapter) && !this.isOptional(page);
+    // The short course sends its readers to the quiz, past the optional pages before it.
+    const isStop = !this.isOptional(page) || (this.#path.isShortCourse && page.id === "quiz");
+    const isOnPath = this.#path.chapters.includes(this.#chapter) && isStop;
     const target = isOnPath ? ahead.find((other) => !this.isOptional(other)) : ahead[0];
     const label = step < 0 ? "Previous" : target && this.isOffPath(target) ? "Also optional" : "Next";
     if (target) return { href: `#${target.id}`, title: formatPageTitle(target), label };

@@ -18,7 +18,7 @@ import type { Figure } from "../figures/frame.tsx";
 import { OurRepair } from "./our-repair.tsx";
 import { keepFocusClear, useReveal } from "./use-reveal.ts";
 import "../figures/puzzle.css";
-import { readProgress, updateProgress } from "../client/progress-store.ts";
+import { onProgress, readProgress, updateProgress } from "../client/progress-store.ts";
 import { CodePane } from "./code-pane.tsx";
 import { importPuzzle } from "./puzzle-modules.ts";
 import { RepairPane } from "./repair-pane.tsx";
@@ -137,7 +137,7 @@ function PuzzleCard(props: PuzzleCardProps) {
       class={`puzzle ${isBeside ? "is-wide" : ""}`}
       title={isDefending ? `The model checker's goal: ${puzzle.goal}` : puzzle.goal}
       header={gauge}
-      footer={<Controls {...props} model={model} />}
+      footer={<Controls {...props} model={model} card={ref.current} />}
       cardRef={ref}
     >
       <p class="puzzle-story">
@@ -176,10 +176,11 @@ function PuzzleCard(props: PuzzleCardProps) {
   );
 }
 
-function Controls(props: PartProps) {
+function Controls(props: PartProps & { readonly card: Element | null }) {
   const { model } = props;
   const { game, playback, isDefending, isWon, play } = model;
   const { moves } = game.position;
+  const { isRepaired } = readPuzzleProgress(props.figure);
   return (
     <>
       <button type="button" disabled={moves.length === 0} onClick={() => play(moves.slice(0, -1))}>
@@ -200,8 +201,18 @@ function Controls(props: PartProps) {
       {isDefending ? <RepairControls {...props} /> : !isWon && <AttackControls {...props} />}
       {model.canSwitch && (
         <button type="button" onClick={model.switchSides}>
-          {isDefending ? "Switch back" : isWon ? "Switch sides, and repair it" : "Switch sides"}
+          {isDefending
+            ? "Switch back"
+            : isWon && !isRepaired
+              ? "Switch sides, and repair it"
+              : "Switch sides"}
         </button>
+      )}
+      {(isDefending ? model.repair.holds : isRepaired && !isWon) && (
+        <p class="puzzle-next">
+          {!isDefending && "✓ Repaired"}
+          <WayOn card={props.card} />
+        </p>
       )}
     </>
   );
@@ -223,6 +234,7 @@ function AttackControls({ puzzle, figure, model: { game, playback } }: PartProps
     <>
       <button
         type="button"
+        class="reveals"
         disabled={hintCount === puzzle.hints.length}
         onClick={() => revealHint(figure, `attack ${hintCount + 1}`)}
       >
@@ -251,15 +263,15 @@ function RepairControls({
   puzzle: { repairHint = "" },
   model: { repair, showsOurs, toggleOurs },
 }: PartProps) {
-  const { check, isEdited, canUndoReset } = repair;
+  const { check, holds, isEdited, canUndoReset } = repair;
   const isRunning = check?.state === "running";
   const isHinted = isRevealed(figure, "repair");
-  const holds = check?.state === "done" && check.verdict.outcome === "holds";
-  const needsNoHint = isHinted || holds || repairHint === "";
+  const needsNoHint =
+    isHinted || holds || (hasOurCode && readPuzzleProgress(figure).isRepaired) || repairHint === "";
   return (
     <>
       {hasOurCode && needsNoHint ? (
-        <button type="button" onClick={toggleOurs}>
+        <button type="button" class="reveals" onClick={toggleOurs}>
           {showsOurs ? "Hide our repair" : "Our repair"}
         </button>
       ) : (
@@ -268,7 +280,11 @@ function RepairControls({
         </button>
       )}
       <Hints text={isHinted && !holds && !showsOurs ? repairHint : ""} />
-      <button type="button" class="primary puzzle-check" onClick={isRunning ? repair.stop : repair.start}>
+      <button
+        type="button"
+        class={holds ? "puzzle-check" : "primary puzzle-check"}
+        onClick={isRunning ? repair.stop : repair.start}
+      >
         {isRunning ? "Stop" : "Check my repair"}
       </button>
       {(isEdited || canUndoReset) && (
@@ -316,6 +332,18 @@ function isStuck({ actors, actions, interruptions }: StageView): boolean {
   return !canAct && actions.length === 0 && interruptions.length === 0;
 }
 
+/** Renders the button that follows a puzzle. On the cover it repeats Continue, which changes with the progress. */
+function WayOn({ card }: { readonly card: Element | null }) {
+  const [, rerender] = useState({});
+  useEffect(() => onProgress(() => rerender({})), []);
+  const onward = findWayOn(card);
+  return onward ? (
+    <a class="button" href={onward.href}>
+      {onward.text}
+    </a>
+  ) : null;
+}
+
 function Victory({ figure, puzzle, model, card }: PartProps & { readonly card: Element | null }) {
   const { par, canSwitch } = model;
   const { harm, moves } = model.game.position;
@@ -329,7 +357,6 @@ function Victory({ figure, puzzle, model, card }: PartProps & { readonly card: E
   const isOnCover = document.querySelector("main.cover") !== null;
   const next = findNextPuzzle(figure);
   const ref = useReveal();
-  const onward = findWayOn(card);
   return (
     <div class="puzzle-victory" ref={ref}>
       <p class="puzzle-anomaly">
@@ -346,11 +373,7 @@ function Victory({ figure, puzzle, model, card }: PartProps & { readonly card: E
       </p>
       {!canSwitch && <small>You can't switch sides here, because the model checker has no clocks.</small>}
       <p class="puzzle-next">
-        {onward && (
-          <a class="button" href={onward.href}>
-            {onward.text}
-          </a>
-        )}
+        <WayOn card={card} />
         {!isOnCover && next && (
           <a href={next.href} title={next.title}>
             Another puzzle, from chapter {next.id.slice(0, 2)}

@@ -117,7 +117,7 @@ test.skipIf(missingBrowserReason !== undefined)(
     expect(book.served.length, book.served.join("\n")).toBeLessThanOrEqual(50);
     await expect
       .poll(() => page.locator(".hero .puzzle-victory :is(a, button)").allInnerTexts())
-      .toEqual(["Write your first server"]);
+      .toEqual(["Start with chapter 01"]);
 
     await activate(page, getButton(/^Switch sides/));
     await page.locator(".cm-content:focus").waitFor();
@@ -135,6 +135,7 @@ test.skipIf(missingBrowserReason !== undefined)(
       "No attack within these limits",
     );
 
+    await page.locator(".puzzle .card-footer a.button").waitFor();
     await expect.poll(() => getButton("Our repair").count()).toBe(0);
     const response = await page.request.get(`${book.base}${repairPath}`);
     expect(response.status()).toBe(404);
@@ -154,6 +155,10 @@ test.skipIf(missingBrowserReason !== undefined)(
     await getButton("Switch sides").click();
     const ownLine = page.locator(".cm-line", { hasText: "// Mine." });
     await ownLine.waitFor();
+    await expect
+      .poll(() => page.locator(".puzzle-verdict.is-good").innerText())
+      .not.toContain("haven't been checked");
+    await page.locator(".puzzle .card-footer").getByRole("link", { name: /^Next/ }).waitFor();
     await getButton("Reset the code").click();
     await ownLine.waitFor({ state: "detached" });
     await getButton("Check my repair").click();

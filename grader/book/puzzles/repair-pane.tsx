@@ -41,9 +41,10 @@ export function RepairPane({ repair, playedText, lines }: RepairPaneProps) {
     () => editor?.show(text, text === playedText ? lines : []),
     [editor, text, playedText, lines],
   );
-  const { title, message, tone = "" } = describeCheck(check);
+  const heldEarlier = repair.holds && text !== check?.text;
+  const { title, message, tone = "" } = heldEarlier ? earlierRepair : describeCheck(check);
   const verdictRef = useReveal(check !== undefined && check.state !== "running");
-  const isStale = text !== (check?.text ?? playedText);
+  const isStale = !heldEarlier && text !== (check?.text ?? playedText);
   return (
     <>
       <div class="puzzle-editor" ref={container} />
@@ -84,6 +85,12 @@ const titles: { readonly [outcome in RepairVerdict["outcome"]]: string } = {
   beaten: "The network wins",
   inconclusive: "The model checker can't decide",
   holds: "No attack within these limits",
+};
+
+const earlierRepair = {
+  title: "You have repaired it",
+  message: "The model checker found no attack on this code. Check it again to play against it on the stage.",
+  tone: "is-good",
 };
 
 function describeCheck(check: RepairCheck | undefined): { title: string; message: string; tone?: string } {

@@ -111,7 +111,13 @@ export function useRepair(source: PuzzleSource, game: PositionModel, playback: P
     playback.show([]);
     game.load(undefined, []);
   };
-  return { ...saved, isEdited: saved.text !== original, check, start, stop, leave };
+  const { isRepaired, repairHash } = readProgress().puzzles[figure] ?? {};
+  /** Whether the code in the editor has held, in this visit or an earlier one. */
+  const holds =
+    check?.text === saved.text
+      ? check.state === "done" && check.verdict.outcome === "holds"
+      : isRepaired === true && repairHash === hashString(saved.text);
+  return { ...saved, isEdited: saved.text !== original, holds, check, start, stop, leave };
 }
 
 /** The value of `useRepair`. */

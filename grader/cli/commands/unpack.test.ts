@@ -220,7 +220,7 @@ test.each([
   "a file in %s is unchanged only if the archive has the same bytes, and is otherwise backed up",
   async (_, bytes, text) => {
     writeFileSync(join(target, add), bytes);
-    expect(await unpack(zipSync({ [add]: bytes }))).toContain("Unpacked 0 changed files");
+    expect(await unpack(Buffer.from(zipSync({ [add]: bytes })))).toContain("Unpacked 0 changed files");
     expect(await unpack(zip({ [add]: text }))).toContain("Unpacked 1 changed file");
     expect(readFileSync(join(target, add), "utf8")).toBe(text);
     expect(findBackup(target, add, readBackups(target, add)[0]?.checksum)).toEqual(bytes);

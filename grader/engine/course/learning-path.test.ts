@@ -70,6 +70,22 @@ test.each<[string, string, PathChoice?]>([
   expect(readings.map(({ chapter, heading }) => heading ?? chapter).join(" ")).toBe(expected);
 });
 
+test.each([
+  ["nothing", "", "", "01-a"],
+  ["a pass, but not the opening", "01.1", "", "01-a"],
+  ["the opening and a pass", "01.1", "01-a", "A"],
+  ["only reading", "", "01-a 01.1 A 01.2", "Recap"],
+  ["a look ahead", "03.1", "01-a A C", "01.1"],
+])("after %s, the first thing that is neither read, skipped nor passed is due", (_, work, read, expected) => {
+  const definition = { kind: "main", chapters: [["01.1", "01.2"], ["03.1"]], cores } as const;
+  const path = new LearningPath(course, definition, "main", ({ part }) =>
+    work.includes(part) ? "passed" : "untouched",
+  );
+  const name = (stop: { part?: string; heading?: string; chapter?: string } = {}) =>
+    stop.part ?? stop.heading ?? stop.chapter ?? "";
+  expect(name(path.findFirstDue((stop) => !read.split(" ").includes(name(stop))))).toBe(expected);
+});
+
 test("an assignment has a chapter without parts only if it assigns its readings", () => {
   const listChapters = (readings?: string[]) =>
     new LearningPath(course, { kind: "assignment", chapters, cores, readings }).chapters;

@@ -288,13 +288,24 @@ export class LearningPath<Part extends PathPart> {
     ];
   }
 
+  /**
+   * Returns the first reading or part that the learner hasn't dealt with. Working further on doesn't deal with anything.
+   *
+   * @param isDue Tells whether a reading, or the lesson of a part, is neither read nor skipped. A part that counts is never due.
+   */
+  findFirstDue(isDue: (stop: PathReading | Part) => boolean): PathReading | Part | undefined {
+    return this.chapters
+      .flatMap((chapter) => this.#listStops(chapter))
+      .find((stop) => !("part" in stop && isCounted(this.#getPartState(stop))) && isDue(stop));
+  }
+
   /** Lists a chapter's readings and its parts on the path, in the order of the text. */
-  #listStops(number: string): PathStop[] {
+  #listStops(number: string): (PathReading | Part)[] {
     const parts = this.list({ chapter: number });
     const core = this.findCore(number);
     if (!core) return parts;
     const { chapter, sections } = core;
-    const inCore = sections.flatMap((section): PathStop[] => {
+    const inCore = sections.flatMap((section): (PathReading | Part)[] => {
       if ("part" in section) return parts.filter(({ part }) => part === section.part);
       return this.skipsReading(number, section.heading) ? [] : [{ chapter, ...section }];
     });

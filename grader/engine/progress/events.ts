@@ -264,7 +264,7 @@ function addRepairCheck(
   { id, codeHash, isRepaired, attack }: Extract<LearnerEvent, { type: "repair-checked" }>,
 ): void {
   const isRefuted = attack && codeHash !== undefined && codeHash === puzzles[id]?.repairHash;
-  if (!puzzles[id]?.isRepaired || isRefuted)
+  if (isRepaired || !puzzles[id]?.isRepaired || isRefuted)
     patch(puzzles, id, { isRepaired, repairHash: isRepaired ? codeHash : undefined });
   if (attack) patch(puzzles, id, { attack });
 }

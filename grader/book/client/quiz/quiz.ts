@@ -28,14 +28,16 @@ interface SavedRound {
   readonly ids: readonly string[];
   readonly asked: number;
   readonly rightCount: number;
+  /** The choice for the last of those, until the reader goes on from its explanation. */
+  readonly chosen?: number | undefined;
 }
 
 /** Returns the round that is under way, unless this edition lacks one of its questions. */
 function loadRound(key: string, questions: readonly QuizQuestion[]) {
-  const { ids, asked = 0, rightCount = 0 } = readStoredJson<SavedRound>(key) ?? {};
+  const { ids, asked = 0, rightCount = 0, chosen } = readStoredJson<SavedRound>(key) ?? {};
   if (!Array.isArray(ids)) return undefined;
   const round = ids.flatMap((id) => questions.find((question) => question.id === id) ?? []);
-  return round.length === ids.length ? { round, asked, rightCount } : undefined;
+  return round.length === ids.length ? { round, asked, rightCount, chosen } : undefined;
 }
 
 /** Runs a chapter's quiz inside the element, in rounds, one question at a time. */
@@ -55,20 +57,20 @@ export async function startQuiz(element: HTMLElement): Promise<void> {
       roundLength,
     );
   const key = `quiz-round/${chapter}`;
-  let { round, asked, rightCount } = loadRound(key, questions) ?? {
-    round: chooseRound(),
-    asked: 0,
-    rightCount: 0,
-  };
+  const saved = loadRound(key, questions);
+  let { round, asked, rightCount } = saved ?? { round: chooseRound(), asked: 0, rightCount: 0 };
+  const save = (chosen?: number) =>
+    writeStored(key, { ids: round.map(({ id }) => id), asked, rightCount, chosen } satisfies SavedRound);
   const createNextButton = (label: string, className: string): HTMLElement => {
     const onclick = () => {
+      if (asked > 0) save();
       next();
       box.focus({ preventScroll: true });
       box.scrollIntoView();
     };
     return createElement("button", { type: "button", className, onclick }, label);
   };
-  const next = (): void => {
+  const next = (chosen?: number): void => {
     const question = round[asked++];
     if (!question) {
       removeStored(key);
@@ -84,46 +86,54 @@ export async function startQuiz(element: HTMLElement): Promise<void> {
       if (remaining.length > 0) box.append(createNextButton("Another round", ""));
       return;
     }
-    const onAnswer = (isRight: boolean) => {
+    const onAnswer = (choice: number) => {
+      const isRight = choice === question.answer;
       if (isRight) rightCount++;
-      writeStored(key, { ids: round.map(({ id }) => id), asked, rightCount } satisfies SavedRound);
+      save(choice);
       updateProgress({ type: "quiz-answered", id: question.id, isRight, day: formatDay(new Date()) });
     };
     const nextButton = createNextButton(asked < round.length ? "Next question" : "See your score", "button");
-    showQuestion(box, question, renderQuizText, onAnswer, nextButton);
+    showQuestion(box, question, renderQuizText, onAnswer, nextButton, chosen);
     const heading = `Question ${asked} of ${round.length}${question.kind ? `: ${question.kind}` : ""}`;
     box.prepend(createElement("p", { className: "eyebrow" }, heading));
   };
-  next();
+  if (saved?.chosen !== undefined) asked--;
+  next(saved?.chosen);
 }
 
-/** Shows a question. Once the reader picks a choice, reveals the rest of the run and the explanation. */
+/** Shows a question. Once the reader picks a choice, or if they have `chosen` already, reveals the rest of the run and the explanation. */
 function showQuestion(
   box: HTMLElement,
   question: QuizQuestion,
   renderText: typeof import("../runs.tsx").renderQuizText,
-  onAnswer: (isRight: boolean) => void,
+  onAnswer: (choice: number) => void,
   nextButton: HTMLElement,
+  chosen: number | undefined,
 ): void {
   const feedback = createElement("div", { role: "status" });
+  const explain = (choice: number) => {
+    markChoices(buttons, choice, question.answer);
+    const verdict = createParagraph(
+      choice === question.answer
+        ? "✓ That's right."
+        : `✗ The answer is: ${question.choices[question.answer]}`,
+    );
+    feedback.append(
+      verdict,
+      renderText(question.next, question.nextRecording, { chapter: question.part }),
+      renderExplanation(question),
+      nextButton,
+    );
+    return verdict;
+  };
   const buttons: HTMLElement[] = question.choices.map((choice, i) => {
     const onclick = () => {
       if (feedback.hasChildNodes()) return;
-      const isRight = i === question.answer;
-      markChoices(buttons, i, question.answer);
-      const verdict = createParagraph(
-        isRight ? "✓ That's right." : `✗ The answer is: ${question.choices[question.answer]}`,
-      );
-      feedback.append(
-        verdict,
-        renderText(question.next, question.nextRecording, { chapter: question.part }),
-        renderExplanation(question),
-        nextButton,
-      );
+      const verdict = explain(i);
       // The next button may be out of sight, where Space would press it instead of scrolling to the explanation.
       focusText(verdict);
       verdict.scrollIntoView({ block: "center" });
-      onAnswer(isRight);
+      onAnswer(i);
     };
     const letter = createElement("i", { ariaHidden: "true" }, String.fromCharCode(65 + i));
     return createElement("button", { type: "button", onclick }, letter, createElement("span", {}, choice));
@@ -142,6 +152,7 @@ function showQuestion(
   const columns = createElement("div", { className: "quiz-columns" }, run, ask);
   if (question.kind) columns.dataset.kind = question.kind;
   box.replaceChildren(createParagraph(question.setting), columns, feedback);
+  if (chosen !== undefined) explain(chosen);
 }
 
 /** Renders the explanation of the answer, with a link to the relevant section of the chapter. */

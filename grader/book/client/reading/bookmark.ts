@@ -8,7 +8,7 @@ import {
   type ReadingPlace,
   updateHistoryState,
 } from "./reading-place.ts";
-import { hasReadFirstPage, isLookingUp, objectivesId } from "./reading-progress.ts";
+import { hasReadFirstPage, isLookingUp, listLessonPages, objectivesId } from "./reading-progress.ts";
 
 /** What Continue offers. */
 export interface BookmarkTarget {
@@ -40,8 +40,8 @@ export function requestBookmark(url: string | undefined): void {
 export function keepBookmark(getTarget: () => BookmarkTarget | undefined): void {
   const { url = "", place, isRequested } = readBookmark() ?? {};
   if (isRequested && isHere(url)) {
-    // A chapter's opening has no hash, and may span several pages.
-    if (place && !url.includes("#")) history.replaceState(history.state, "", `#${place.page}`);
+    // A chapter's opening and a long lesson span several pages.
+    if (place && !url.includes("-step-")) history.replaceState(history.state, "", `#${place.page}`);
     updateHistoryState({ place });
     writeStored(key, { url, place });
   }
@@ -64,6 +64,6 @@ function listTargetBlocks({ url, isOneStep }: BookmarkTarget): readonly Element[
     // A glance ahead must not move the bookmark past a first page that is still unread.
     return pages.slice(0, hasReadFirstPage(url.replace(/^\.\/|\.html$/g, "")) ? Math.max(last, 0) + 1 : 1);
   }
-  if (!isOneStep && !document.body.matches(".writing")) return [page];
+  if (!isOneStep && !document.body.matches(".writing")) return listLessonPages(page);
   return listPassages(page).find(({ blocks }) => blocks.some((block) => block.contains(start)))?.blocks ?? [];
 }

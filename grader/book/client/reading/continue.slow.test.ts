@@ -4,10 +4,11 @@ import { buildProgressScript } from "#book/sample-progress.ts";
 import { book, describeBook } from "#book/test-server.ts";
 import { choosePath, openPage } from "./test-reader.ts";
 
-/** Opens the cover for a reader who has passed chapter 01's parts, and has graded one of them last. */
+/** Opens the cover for a reader who has read chapter 01's opening and passed its parts, and has graded one of them last. */
 async function openAfterFirstChapter(latest: string): Promise<Page> {
   const page = await openPage("guide.html");
   await page.evaluate(buildProgressScript({ "01.1": 100, "01.2": 100, "01.3": 100, "01.4": 100 }));
+  await page.evaluate(`localStorage["/course/#progress/reading/01-first-node/what-youll-build"] = "20"`);
   await page.evaluate(`localStorage["/course/#progress/general/latest"] = '"${latest}"'`);
   await page.goto(book.base);
   return page;
@@ -32,7 +33,7 @@ async function readFirstPage(page: Page): Promise<void> {
 describeBook("a new reader", () => {
   test("who has read half of the opening continues there, until they skip it", async () => {
     const page = await openPage("index.html");
-    await expectOffer(page, /Write your first server/);
+    await expectOffer(page, /^Start with chapter 01$/);
     await page.goto(`${book.base}01-first-node.html`);
     await page.evaluate("document.fonts.ready.then(() => scrollTo(0, 600))");
     await page.waitForFunction('localStorage["/course/#bookmark"]');
@@ -43,6 +44,24 @@ describeBook("a new reader", () => {
     await page.goto(book.base);
     await page.getByRole("button", { name: "Skip this reading" }).click();
     await expectOffer(page, /^Continue with 01.1/);
+  });
+
+  test("keeps the opening after starting on 01.1, and moves past a lesson that they only read", async () => {
+    const page = await openPage("guide.html");
+    await page.clock.pauseAt(Date.now() + 3_600_000);
+    await page.evaluate(buildProgressScript({ "01.1": 100 }));
+    await page.goto(book.base);
+    await expectOffer(page, /^Continue with chapter 01$/);
+    await expect.poll(() => page.locator("#exercise").innerText()).toMatch(/^Work on 01.2/);
+    await page.getByRole("button", { name: "Skip this reading" }).dblclick();
+    await expectOffer(page, /^Continue with 01.2/);
+    await page.locator("#begin").click();
+    await lookAtEnd(page, 1000);
+    await page.locator("#next").click();
+    await lookAtEnd(page, 150_000);
+    await page.goto(book.base);
+    await expectOffer(page, /^Continue with 01.3/);
+    await expect.poll(() => page.locator("#exercise").innerText()).toMatch(/^Work on 01.2/);
   });
 
   test("has read an opening only after time on its first page, and on its last down to the end", async () => {
@@ -121,7 +140,7 @@ describeBook("a returning reader", () => {
     await page.locator("#page-title", { hasText: "crowd of one" }).waitFor();
   });
 
-  test("finds a quiz round where it was, and can retry a quiz that didn't load", async () => {
+  test("finds a quiz round where it was, answers nothing by a double click, and can retry a quiz that didn't load", async () => {
     const page = await openPage("guide.html");
     await page.route("**/questions/*", (route) => route.abort(), { times: 1 });
     await page.goto(`${book.base}01-first-node.html#quiz`);
@@ -130,8 +149,12 @@ describeBook("a returning reader", () => {
     await quiz.getByRole("button", { name: "Retry" }).click();
     for (let i = 0; i < 2; i++) {
       await quiz.locator(".answer-choices button").first().click();
+      if (i === 1) await page.reload();
       await quiz.getByRole("button", { name: "Next question" }).click();
     }
+    // This is the second click of a double click on that button, where a choice now is.
+    await quiz.locator(".answer-choices button").first().dispatchEvent("click", { detail: 2 });
+    await expect.poll(() => quiz.getByText("Your answer").count()).toBe(0);
     await quiz.getByText("Question 3 of 5").waitFor();
     const choices = await quiz.locator(".answer-choices").innerText();
     await page.reload();

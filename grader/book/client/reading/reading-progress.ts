@@ -1,7 +1,7 @@
 import { recapHeading } from "#engine/course/core.ts";
 import type { AnyLearningPath, PathReading } from "#engine/course/learning-path.ts";
 import { slugifyHeading } from "#engine/course/slugify-heading.ts";
-import { buildPath } from "../course-path.ts";
+import { type BookPart, buildPath } from "../course-path.ts";
 import { onPageTurn } from "../paging.ts";
 import { readProgress, updateProgress } from "../progress-store.ts";
 import { readStoredJson, writeStored } from "../storage.ts";
@@ -13,15 +13,20 @@ export const objectivesId = "what-youll-build";
 const listReadSections = (chapter: string) =>
   Object.entries(readProgress().reading).filter(([id]) => id.startsWith(`${chapter}/`));
 
+/** A reading, or the lesson of a part. */
+export type Readable = PathReading | BookPart;
+
 /** Returns the ID under which a reading is recorded. A chapter's opening ends with the page of its objectives. */
-export const getReadingId = ({ chapter, heading }: PathReading) =>
-  `${chapter}/${heading ? slugifyHeading(heading) : objectivesId}`;
+export function getReadingId(reading: Readable): string {
+  if ("anchor" in reading) return `${reading.chapter}/${reading.anchor}`;
+  return `${reading.chapter}/${reading.heading ? slugifyHeading(reading.heading) : objectivesId}`;
+}
 
 /** Returns whether the reader has reached the end of a reading. */
-export const hasRead = (reading: PathReading) => getReadingId(reading) in readProgress().reading;
+export const hasRead = (reading: Readable) => getReadingId(reading) in readProgress().reading;
 
 /** The record has a skip among the sections, under another chapter's name so that it isn't counted as read. */
-const getSkipId = (reading: PathReading) => getReadingId(reading).replace("/", "-skipped/");
+const getSkipId = (reading: Readable) => getReadingId(reading).replace("/", "-skipped/");
 
 /** Like a skip, a chapter's first page isn't one of its sections. */
 const getFirstPageId = (chapter: string) => `${chapter}-opening/first-page`;
@@ -34,11 +39,11 @@ export const hasBegunReading = () =>
   Object.keys({ ...readProgress().reading, ...readProgress().predictions }).length > 0;
 
 /** Returns whether a reading is still to do, as it is until the reader has read it or has chosen to skip it. */
-export const isDue = (reading: PathReading) =>
+export const isDue = (reading: Readable) =>
   !hasRead(reading) && !(getSkipId(reading) in readProgress().reading);
 
 /** Records the reader's choice to go on without a reading. */
-export function skipReading(reading: PathReading): void {
+export function skipReading(reading: Readable): void {
   updateProgress({ type: "section-read", id: getSkipId(reading), sectionCount: 1 });
 }
 
@@ -83,14 +88,13 @@ export function trackReading(chapter: string, isOffered: (id: string) => boolean
   const isDueNow = (id: string) => isOffered(id === getFirstPageId(chapter) ? openingId : id);
   onPageTurn(() => {
     // Several glances at something else don't add up to a reading.
-    for (const section of sections)
-      if (section.start.closest(".page[hidden]") && !isDueNow(section.id)) section.shownMs = 0;
+    for (const section of sections) if (!isShown(section.start) && !isDueNow(section.id)) section.shownMs = 0;
   });
   setInterval(() => {
     if (document.hidden || isLookingUp()) return;
     for (const section of sections.filter(({ id }) => !(id in readProgress().reading))) {
       const { id, start } = section;
-      const blocks = start.closest(".page[hidden]") ? [] : listSectionBlocks(start);
+      const blocks = isShown(start) ? listSectionBlocks(start) : [];
       if (blocks.some(isInSight)) {
         section.shownMs += tickMs;
         const due = sections.filter((each) => isDueNow(each.id)).map((each) => [each.id, each.shownMs]);
@@ -123,6 +127,15 @@ function isInSight(block: Element | undefined): boolean {
   return bottom > 0 && top < innerHeight;
 }
 
+/** Returns the page of an element, and the second page if it starts a long lesson. */
+export function listLessonPages(element: Element): Element[] {
+  const page = element.closest(".page");
+  const next = page?.nextElementSibling;
+  return [page ?? [], next?.matches("[data-continues]") ? next : []].flat();
+}
+
+const isShown = (heading: Element) => listLessonPages(heading).some((page) => !page.matches("[hidden]"));
+
 const isInWording = (block: Element) =>
   block.matches("[data-other-passage]") || getComputedStyle(block).display !== "none";
 
@@ -133,7 +146,8 @@ function listSectionBlocks(heading: Element): Element[] {
   const end = heading.id === objectivesId ? ".quiz" : "h2, .quiz, .opening ~ h3:has(+ .page-list)";
   for (let next = heading.nextElementSibling; next && !next.matches(end); next = next.nextElementSibling)
     if (isInWording(next)) blocks.push(next);
-  return blocks;
+  const [, second] = listLessonPages(heading);
+  return [...blocks, ...[...(second?.children ?? [])].filter(isInWording)];
 }
 
 /** An experiment doesn't end at its Predict box, although the page does while the rest is folded. */

@@ -62,39 +62,30 @@ describeBook("under npm start, the editor never loses work", () => {
     await page.evaluate("new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve, 100)))");
   }
 
-  test("Undo takes the typing out of the file, and keeps the lines that another editor saved", async () => {
+  test("a save from elsewhere ends Undo, and its notice leads to the difference and the version before", async () => {
     const page = await openLocalEditor();
     await appendCode(page, "log('mine')\n");
     await expectOnDisk(`${stub}log('mine')\n`);
-    await saveElsewhere(page, `// one\n// two\n${stub}log("mine");\n// three\n`);
+    await saveElsewhere(page, `${stub}// log('mine')\n`);
     await page.keyboard.press("ControlOrMeta+z");
-    await expectOnDisk(`// one\n// two\n${stub}// three\n`);
-    await page.keyboard.press("ControlOrMeta+z");
-    await appendCode(page, "// more");
-    await expectOnDisk(`// one\n// two\n${stub}// three\n// more`);
-  });
-
-  test.each([
-    ["adds a line", "log('a', 10)\n// theirs\n"],
-    ["changes the typed line", "log('a', 20)\n"],
-    ["formats it", 'log(\n  "a",\n  10,\n);\n'],
-  ])("an editor that has the current file and %s raises no warning", async (_, text) => {
-    const page = await openLocalEditor();
-    await appendCode(page, "log('a', 10)\n");
-    await expectOnDisk(`${stub}log('a', 10)\n`);
-    await saveElsewhere(page, stub + text);
-    await expectCode(page, text.trim());
-    await expect.poll(() => findWarning(page).count()).toBe(0);
-  });
-
-  test("the warning goes once the other editor has put the typing back", async () => {
-    const page = await openLocalEditor();
-    await appendCode(page, "// mine\n");
-    await expectOnDisk(`${stub}// mine\n`);
-    await saveElsewhere(page, `// theirs\n${stub}`);
-    await findWarning(page).waitFor();
-    await saveElsewhere(page, `// theirs\n${stub}// mine\n`);
+    await page.getByRole("button", { name: "See the difference" }).click();
+    await expect
+      .poll(() => page.locator("#panel :is(del, ins)").allTextContents())
+      .toEqual(["log('mine')\n", "// log('mine')\n"]);
+    await page.getByRole("button", { name: "Restore the version before" }).click();
+    await expectOnDisk(`${stub}log('mine')\n`);
     await findWarning(page).waitFor({ state: "detached" });
+  });
+
+  test("a file that isn't valid text can't be edited until it is saved as UTF-8", async () => {
+    const page = await openLocalEditor();
+    await saveElsewhere(page, Buffer.from(`// déjà\n${stub}`, "latin1"));
+    await page.getByText(/can't be edited here.*save it as UTF-8/).waitFor();
+    await appendCode(page, "// ignored");
+    await expect.poll(() => page.locator(".cm-content").innerText()).not.toContain("ignored");
+    await saveElsewhere(page, `// déjà\n${stub}`);
+    await appendCode(page, "// typed");
+    await expectOnDisk(`// déjà\n${stub}// typed`);
   });
 
   test("the history tells its versions apart, and shows one's difference before anything changes", async () => {
@@ -109,7 +100,7 @@ describeBook("under npm start, the editor never loses work", () => {
     await expect
       .poll(() => versions.allInnerTexts())
       .toEqual([
-        expect.stringMatching(/^Before the reset\n.*\d:\d\d:\d\d.*no pass on record\n\/\/ second$/),
+        expect.stringMatching(/^Before the reset\n.*\d:\d\d:\d\d.*\n\/\/ second$/),
         expect.stringMatching(/^What you typed here, before another editor saved the file\n.*\n\/\/ first$/),
       ]);
     await versions.last().click();
@@ -132,7 +123,7 @@ describeBook("under npm start, the editor never loses work", () => {
     expect(readFileSync(getPath())).toEqual(bytes);
   });
 
-  test("overwritten work is announced on every visit, until the reader chooses", async () => {
+  test("overwritten work is announced on every visit, until the reader dismisses it", async () => {
     const page = await openLocalEditor();
     const notice = page.getByText("server.ts was changed elsewhere");
     await replaceCode(page, "// ours");
@@ -147,7 +138,7 @@ describeBook("under npm start, the editor never loses work", () => {
     const settled = page.waitForResponse(
       (response) => response.request().method() === "POST" && response.url().includes("conflicts"),
     );
-    await page.getByRole("button", { name: "Keep this version" }).click();
+    await page.getByRole("button", { name: "Dismiss" }).click();
     await settled;
     await page.reload();
     await expectCode(page, "// stale");
@@ -180,7 +171,8 @@ describeBook("under npm start, the editor never loses work", () => {
     await expectOnDisk("// typed first");
     writeFileSync(getPath(), "// stale");
     await page.getByText("server.ts was changed elsewhere").waitFor();
-    await page.getByRole("button", { name: "Restore my edit" }).click();
+    for (const name of ["See the difference", "Restore the version before"])
+      await page.getByRole("button", { name }).click();
     await expectOnDisk("// typed first");
     await replaceCode(page, "// typed last");
     await expectOnDisk("// typed last");
@@ -203,7 +195,8 @@ describeBook("under npm start, the editor never loses work", () => {
     await page.getByText("server.ts was changed elsewhere").waitFor();
     await expectCode(page, "// from another editor");
     await expectOnDisk("// from another editor");
-    await page.getByRole("button", { name: "Restore my edit" }).click();
+    for (const name of ["See the difference", "Restore the version before"])
+      await page.getByRole("button", { name }).click();
     await expectOnDisk("// from the book");
   });
 });

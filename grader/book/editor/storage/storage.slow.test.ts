@@ -99,7 +99,8 @@ describeBook("the editor never loses work", () => {
     await page.getByText("server.ts was changed elsewhere").waitFor();
     await page.reload();
     await expectCode(page, "// theirs");
-    await page.getByRole("button", { name: "Restore my edit" }).click();
+    for (const name of ["See the difference", "Restore the version before"])
+      await page.getByRole("button", { name }).click();
     await expectCode(page, "// ours");
     await page.reload();
     await restoreVersion(page, /saved elsewhere, before you restored/);
@@ -198,7 +199,7 @@ describeBook("the editor never loses work", () => {
     await replaceCode(first, "// a slip");
     await chooseFromMenu(first, /^Reset server.ts/);
     await first.reload();
-    await restoreVersion(first, /✓ passed 01.1/);
+    await restoreVersion(first, /✓ Passed 01.1/);
     await expect
       .poll(() => first.evaluate(`JSON.parse(localStorage["/course/#work/${slug}/server.ts"] ?? "{}").text`))
       .toBe(files.get(`exercises/${slug}/server.ts`));
@@ -280,7 +281,7 @@ describeBook("the editor never loses work", () => {
       .toBe(entries[`work/${slug}`]);
   });
 
-  test("Undo takes back this tab's typing, and leaves what another tab typed", async () => {
+  test("another tab's typing ends this tab's Undo", async () => {
     const page = await openEditor();
     const other = await openEditor();
     await page.locator(".cm-content").press("ControlOrMeta+End");
@@ -290,9 +291,10 @@ describeBook("the editor never loses work", () => {
     await other.keyboard.insertText("// theirs\n");
     await expectCode(page, "// theirs");
     await page.keyboard.press("ControlOrMeta+z");
+    await page.keyboard.insertText("!");
     await expect
       .poll(() => page.evaluate(`JSON.parse(localStorage["/course/#work/${slug}/server.ts"]).text`))
-      .toBe(`// theirs\n${stub}`);
+      .toBe(`// theirs\n${stub}// mine!`);
   });
 
   test("the history still says that a version passed a step once the whole part has", async () => {
@@ -307,7 +309,7 @@ describeBook("the editor never loses work", () => {
     await replaceCode(page, "// later");
     await page.waitForFunction(`localStorage["/course/#work/${slug}/server.ts"].includes("later")`);
     await page.evaluate(`localStorage.removeItem("/course/#passed/${slug}/server.ts/passed-01.1-step-1")`);
-    await restoreVersion(page, /✓ passed step 1 of 01.1/);
+    await restoreVersion(page, /code that passed step 1 of 01.1/);
     await page.waitForFunction(`localStorage["/course/#work/${slug}/server.ts"].includes("Passed step 1")`);
   });
 
@@ -414,7 +416,7 @@ describeBook("the editor never loses work", () => {
     answerDialogs(page);
     await restoreVersion(page, /Before the reset/);
     await expectCode(page, "// Before the reset.");
-    await restoreVersion(page, /✓ .*passed 01.1/);
+    await restoreVersion(page, /✓ Passed 01.1/);
     await findTick(page).waitFor({ state: "attached" });
   });
 
