@@ -96,8 +96,14 @@ export async function showStepStart(view: EditorView, rules: readonly StepRule[]
     return view.state.doc === doc && view.state.selection.eq(selection);
   };
   if (!(await measure())) return;
+  const { clientHeight } = view.scrollDOM;
+  const isWritten = !line.text.includes("todo(");
+  // A function that is written starts in the upper part of the view, so that most of that is code.
   const findHighestTop = () =>
-    view.lineBlockAt(findLastWanted(doc, line)).bottom - view.scrollDOM.clientHeight;
+    Math.max(
+      view.lineBlockAt(findLastWanted(doc, line)).bottom - clientHeight,
+      isWritten ? view.lineBlockAt(line.from).top - 0.4 * clientHeight : 0,
+    );
   const isInReach = (position: number) => view.lineBlockAt(position).top >= findHighestTop();
   const commentStart = Math.max(0, text.lastIndexOf("/**", line.from));
   const above = places.filter(({ from }) => from < line.from);
@@ -114,11 +120,10 @@ export async function showStepStart(view: EditorView, rules: readonly StepRule[]
   }
   // Failing a start, this shows as much as fits of what comes before the line.
   const block = view.lineBlockAtHeight(Math.max(0, findHighestTop()));
-  // A cursor in the middle of a function needs the lines that lead up to it.
-  const lead = /^ {4}/.test(line.text) && !line.text.includes("todo(") ? linesInSight / 2 : 0;
-  const fallback = Math.min(
-    findHighestTop() <= block.top ? block.top : block.bottom,
-    view.lineBlockAt(doc.line(Math.max(1, line.number - lead)).from).top,
-  );
-  view.scrollDOM.scrollTop = start === undefined ? fallback : view.lineBlockAt(start).top;
+  const fallback = findHighestTop() <= block.top ? block.top : block.bottom;
+  // A function that is written needs no piece of a comment, but a line in its middle needs those that lead up to it.
+  const lead = isWritten && line.text.startsWith("    ") ? linesInSight / 2 : 0;
+  const latest = view.lineBlockAt(doc.line(Math.max(1, line.number - lead)).from).top;
+  const top = isWritten && !lead ? latest : Math.min(fallback, latest);
+  view.scrollDOM.scrollTop = start === undefined ? top : view.lineBlockAt(start).top;
 }

@@ -3,8 +3,6 @@ import { useEffect, useState } from "preact/hooks";
 import { readProgress } from "#book/client/progress-store.ts";
 import type { FileBackup, PassBackup } from "#engine/course/backups/backup-store.ts";
 import { describeCodePass, formatPassName } from "#engine/course/backups/passed-code.ts";
-import type { CheckedScore } from "#engine/progress/part-state.ts";
-import { findFigures } from "#engine/progress/saved-figures.ts";
 import { summarizeFigures } from "#engine/report/cost-table.ts";
 import { diffFile } from "#engine/skip/step-edit.ts";
 import { joinWords } from "#lib/text";
@@ -12,13 +10,15 @@ import { EditView } from "../results/skip.tsx";
 import type { WorkbenchModel } from "../use-workbench.ts";
 import { findPass } from "./backups.ts";
 import { arrangeHistory, describeCause, getPassTime, type HistoryRows } from "./history-rows.ts";
-import { findRestoredTick, saveCurrentPasses } from "./passes.ts";
+import { saveCurrentPasses } from "./passes.ts";
 
 const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
 const formatTime = (time: number) => (time === 0 ? "Time unknown" : timeFormat.format(time));
 
 const changesNote = "Restoring removes the lines with a minus, and adds those with a plus.";
 const noChangesNote = "This differs from your code at most in blank lines, line endings or encoding.";
+
+const reportFailure = ({ message }: Error) => alert(`The version couldn't be restored. ${message}`);
 
 type VersionProps = { readonly model: WorkbenchModel; readonly files: PassBackup["files"] };
 
@@ -27,10 +27,9 @@ function Restoration({ model: { workspace, showPanel }, files }: VersionProps) {
   const versions = new Map(Object.entries(files));
   const excerpts = [...versions].flatMap(([file, { text }]) => diffFile(file, workspace.text(file), text));
   const restore = () =>
-    workspace.replaceAll(versions, "before restoring a backup").then(
-      (isRestored) => isRestored && showPanel(undefined),
-      ({ message }: Error) => alert(`The version couldn't be restored. ${message}`),
-    );
+    workspace
+      .replaceAll(versions, "before restoring a backup")
+      .then((isRestored) => isRestored && showPanel(undefined), reportFailure);
   return (
     <div class="restoration">
       <button type="button" class="button" onClick={restore}>
@@ -61,22 +60,6 @@ function Row(props: VersionProps & { title: string; facts: string; children?: Co
   );
 }
 
-function PassRow({ model, pass }: { readonly model: WorkbenchModel; readonly pass: PassBackup }) {
-  const [tick, setTick] = useState<CheckedScore | "lost">();
-  useEffect(() => {
-    if (!pass.step) findRestoredTick(model.workspace, pass).then((score) => setTick(score ?? "lost"));
-  }, []);
-  const figures = typeof tick === "object" && findFigures(readProgress(), pass.part, tick);
-  const files = Object.entries(pass.files).filter(([file, { text }]) => text !== model.workspace.stub(file));
-  const facts = [formatTime(getPassTime(pass)), joinWords(files.map(([file]) => file))].join(" · ");
-  const title = [`✓ ${describeCodePass(pass).replace("p", "P")}`, figures && summarizeFigures(figures)];
-  return (
-    <Row model={model} files={pass.files} title={title.filter(Boolean).join(" · ")} facts={facts}>
-      {tick === "lost" && <small>After restoring it, grade it again to see whether it still passes.</small>}
-    </Row>
-  );
-}
-
 /** Lists the passes that need a file, and then its other versions. Choosing one shows what restoring it would change. */
 export function FileHistory(model: WorkbenchModel) {
   const { workspace, file } = model;
@@ -88,7 +71,13 @@ export function FileHistory(model: WorkbenchModel) {
   useEffect(() => void load(), [workspace.text(file)]);
   useEffect(() => void saveCurrentPasses(workspace).then(load), []);
   if (!rows) return <p role="status">Loading…</p>;
-  const renderPass = (pass: PassBackup) => <PassRow key={formatPassName(pass)} model={model} pass={pass} />;
+  const renderPass = (pass: PassBackup) => {
+    const figures = readProgress().figures[`${pass.part}/${pass.fingerprint}`];
+    const title = `✓ ${describeCodePass(pass).replace("p", "P")}${figures ? ` · ${summarizeFigures(figures)}` : ""}`;
+    const written = Object.keys(pass.files).filter((name) => pass.files[name]?.text !== workspace.stub(name));
+    const facts = `${formatTime(getPassTime(pass))} · ${joinWords(written)}`;
+    return <Row key={formatPassName(pass)} model={model} files={pass.files} title={title} facts={facts} />;
+  };
   const renderVersion = (version: FileBackup, i: number, all: readonly FileBackup[]) => {
     const older = new Set((all[i + 1]?.text ?? workspace.stub(file)).split("\n"));
     const pass = findPass(version);
@@ -127,13 +116,12 @@ export function FileHistory(model: WorkbenchModel) {
 export function OutsideChange(model: WorkbenchModel) {
   const { workspace, file, showPanel } = model;
   const text = workspace.saver.conflicts.get(file);
-  const restore = async (before: string) => {
-    // A backup on disk also has the version's exact bytes.
-    const backup = (await workspace.listBackups(file)).find((each) => each.text === before);
-    if (!(await workspace.replace(file, backup ?? before, "from another tab or program"))) return;
-    showPanel(undefined);
-  };
   if (text === undefined) return <p>There is no change to show. The file's history has its versions.</p>;
+  const restore = async () => {
+    // A backup on disk also has the version's exact bytes.
+    const version = (await workspace.listBackups(file)).find((each) => each.text === text) ?? text;
+    if (await workspace.replace(file, version, "from another tab or program")) showPanel(undefined);
+  };
   const excerpts = diffFile(file, text, workspace.text(file));
   const note =
     excerpts.length > 0
@@ -142,11 +130,7 @@ export function OutsideChange(model: WorkbenchModel) {
   return (
     <div class="restoration">
       <p>
-        <button
-          type="button"
-          class="button"
-          onClick={() => restore(text).catch(({ message }: Error) => alert(message))}
-        >
+        <button type="button" class="button" onClick={() => restore().catch(reportFailure)}>
           Restore the version before
         </button>{" "}
         <button type="button" onClick={() => showPanel("history")}>
