@@ -3,7 +3,10 @@ import type { GradedCode } from "#engine/compiler/part-code.ts";
 import type { ChapterFiles } from "#engine/compiler/part-dependencies.ts";
 import type { CodeCheck, ResultHistory } from "#engine/progress/part-state.ts";
 
-/** A chapter's code, and the parts to look at. One with `files` gets a fingerprint and its needed files, and any other is compared with its results. */
+/**
+ * A chapter's code, and the parts to look at. One with `files` gets a fingerprint and its needed files, and any other is
+ * compared with its results.
+ */
 export interface CodeCheckRequest {
   readonly slug: string;
   readonly texts: ChapterFiles;

@@ -69,9 +69,7 @@ export function useGrading(
     const blockingTest = readBlockingTest([current, ...parts]);
     const savedSteps = countSavedSteps(rubric);
     setStepsBefore(savedSteps);
-    const fingerprints = fingerprintParts(workspace, parts);
-    const savePass = createPassSaver(workspace, fingerprints, savedSteps);
-    const record = createRecorder(fingerprints, timeMs, savePass);
+    const { savePass, record } = createSavers(workspace, parts, timeMs, savedSteps);
     let progress = parts.map((part): PartProgress => ({ rubric: part, outcomes: new Map() }));
     let explained: GradingResult | undefined;
     onStart(parts);
@@ -150,6 +148,18 @@ function countSavedSteps({ parts }: Rubric): { readonly [part: string]: number }
 }
 
 type PassSaver = (summary: Pick<PartSummary, "part" | "status" | "passedSteps" | "code">) => void;
+
+/** Returns the functions that save the passes and the results of a grading that starts now. */
+function createSavers(
+  workspace: WorkspaceFiles,
+  parts: readonly PartRubric[],
+  timeMs: number,
+  stepsBefore: { readonly [part: string]: number },
+) {
+  const fingerprints = fingerprintParts(workspace, parts);
+  const savePass = createPassSaver(workspace, fingerprints, stepsBefore);
+  return { savePass, record: createRecorder(fingerprints, timeMs, savePass) };
+}
 
 /** Returns a function that backs up the code as it is now, if a result is a pass. */
 function createPassSaver(

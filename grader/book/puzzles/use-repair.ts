@@ -111,12 +111,12 @@ export function useRepair(source: PuzzleSource, game: PositionModel, playback: P
     playback.show([]);
     game.load(undefined, []);
   };
-  const { isRepaired, repairHash } = readProgress().puzzles[figure] ?? {};
+  const { isRepaired, repairHash, laterRepairHash } = readProgress().puzzles[figure] ?? {};
   /** Whether the code in the editor has held, in this visit or an earlier one. */
   const holds =
     check?.text === saved.text
       ? check.state === "done" && check.verdict.outcome === "holds"
-      : isRepaired === true && repairHash === hashString(saved.text);
+      : isRepaired === true && [repairHash, laterRepairHash].includes(hashString(saved.text));
   return { ...saved, isEdited: saved.text !== original, holds, check, start, stop, leave };
 }
 

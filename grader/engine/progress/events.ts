@@ -264,8 +264,10 @@ function addRepairCheck(
   { id, codeHash, isRepaired, attack }: Extract<LearnerEvent, { type: "repair-checked" }>,
 ): void {
   const isRefuted = attack && codeHash !== undefined && codeHash === puzzles[id]?.repairHash;
-  if (isRepaired || !puzzles[id]?.isRepaired || isRefuted)
+  if (!puzzles[id]?.isRepaired || isRefuted)
     patch(puzzles, id, { isRepaired, repairHash: isRepaired ? codeHash : undefined });
+  else if (isRepaired || codeHash === puzzles[id].laterRepairHash)
+    patch(puzzles, id, { laterRepairHash: isRepaired ? codeHash : undefined });
   if (attack) patch(puzzles, id, { attack });
 }
 

@@ -187,6 +187,17 @@ describe("the rules", () => {
     expect(puzzles["01/seat"]?.isRepaired).toBe(true);
   });
 
+  test("a later repair is remembered as one that holds, until it is beaten", () => {
+    const check = (codeHash: number, isRepaired: boolean) =>
+      ({ type: "repair-checked", id: "01/a", codeHash, isRepaired, timeMs: 1 }) as const;
+    const read = (...events: LearnerEvent[]) => play(...events).puzzles["01/a"];
+    expect(read(check(1, true), check(2, true), check(3, false))).toMatchObject({
+      repairHash: 1,
+      laterRepairHash: 2,
+    });
+    expect(read(check(1, true), check(2, true), check(2, false))?.laterRepairHash).toBeUndefined();
+  });
+
   test("an attack takes a repair away only if it is on the code that earned it, even after an import", () => {
     const check = { type: "repair-checked", id: "01/seat" } as const;
     const earned: LearnerEvent[] = [1, 2].map((codeHash) => ({ ...check, codeHash, isRepaired: true }));

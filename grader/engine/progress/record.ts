@@ -87,6 +87,8 @@ const puzzle = v.object({
   /** Whether a repair has held. It stays, unless the learner beats that very code, whose hash is `repairHash`. */
   isRepaired: v.boolean().optional(),
   repairHash: v.number().optional(),
+  /** The hash of the latest code that has held since that. */
+  laterRepairHash: v.number().optional(),
   /** The moves with which the learner has beaten their own repair. */
   attack: dispensable(v.string()),
 });

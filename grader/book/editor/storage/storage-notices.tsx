@@ -11,7 +11,7 @@ interface NoticeProps {
   readonly file: string;
 }
 
-/** Renders the warnings about the reader's files: failed saves, changes from elsewhere, invalid text, and stubs that a new edition has changed. */
+/** Renders the notices about the reader's files: failed saves, changes from elsewhere, invalid text, and changed stubs. */
 export function StorageNotices(model: WorkbenchModel) {
   const { workspace } = model;
   const [, rerender] = useState({});
