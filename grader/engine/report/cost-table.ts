@@ -2,11 +2,59 @@
 import type { CostFigureId } from "#lib/nemesis";
 import { formatNumber, pluralize } from "#lib/text";
 import type { SavedFigures } from "../progress/record.ts";
-import { getFigureId, limitMs, type MeasuredCosts, overloadMs } from "./cost-figures.ts";
+import {
+  type CostProblem,
+  type CostProfile,
+  getFigureId,
+  limitMs,
+  type MeasuredCosts,
+  openFigureId,
+  overloadMs,
+  type TimedActivity,
+} from "./cost-figures.ts";
+
+/** A node that is busy for less of each second than this is no bottleneck. */
+const minBottleneckMs = 800;
 
 /** Says why a part that passes has no figures. */
-export function describeCostProblem(problem: string): string {
-  return `The pass stands, but its costs couldn't be measured. ${problem}`;
+export function describeCostProblem({ problem, violation }: CostProblem): string {
+  return violation
+    ? `The points stand, but this measurement doesn't count, because the code broke a rule during it. ${problem}`
+    : `The pass stands, but its costs couldn't be measured. ${problem}`;
+}
+
+const formatRate = (perSecond: number) => formatFigure("capacity.perSecond", perSecond);
+
+/** Sets an open problem's figure beside our best. */
+export function describeOpenResult(perSecond: number, bestPerSecond: number): string {
+  return `Your capacity is ${formatRate(perSecond)}, and our best is ${formatRate(bestPerSecond)}.`;
+}
+
+/** Formats a time in every second as a share of it. */
+export const formatShare = (ms: number): string => `${Math.round(ms / 10)}%`;
+
+/** Formats the size of a node's batches. */
+export function formatBatch(requestsPerSync: number): string {
+  const size = Number(requestsPerSync.toPrecision(2));
+  return `${formatNumber(size)} ${size === 1 ? "request" : "requests"} a sync`;
+}
+
+/** Names one of a node's activities. */
+export const labelActivity = ({ kind, name }: TimedActivity): string => (kind === "sync" ? "syncs" : name);
+
+/** Names a stage of a lone request. */
+export const labelStage = ({ kind, name }: TimedActivity): string =>
+  kind === "message" ? name : `${kind} at ${name}`;
+
+/** Names the bottleneck. */
+export function describeBottleneck({ perSecond, nodes: [busiest] }: CostProfile): string {
+  const rate = `At ${formatRate(perSecond)}`;
+  const main = busiest?.activities[0];
+  const idle = formatShare(1000 - (busiest?.busyMs ?? 0));
+  if (!main || busiest.busyMs < minBottleneckMs)
+    return `${rate}, every node is idle at least ${idle} of the time, so requests are waiting for something else.`;
+  const share = formatShare((1000 * main.ms) / busiest.busyMs);
+  return `${rate}, ${busiest.node} is busy ${formatShare(busiest.busyMs)} of the time, and ${share} of that is ${labelActivity(main)}.`;
 }
 
 export function labelFigure(id: CostFigureId, { busyPerSecond = 0 }: MeasuredCosts): string {
@@ -52,7 +100,9 @@ export function describeLimits({ limits }: MeasuredCosts["targets"][number], cos
 export function summarizeFigures({ values, reachedCount }: SavedFigures): string {
   const ids = (["alone.latencyMs", "capacity.perSecond"] as const).filter((id) => id in values);
   const targets = reachedCount === undefined ? [] : [pluralize(reachedCount, "target")];
-  return [...ids.map((id) => formatFigure(id, values[id] as number)), ...targets].join(", ");
+  const open =
+    openFigureId in values ? [`${formatRate(values[openFigureId] as number)} on the open problem`] : [];
+  return [...ids.map((id) => formatFigure(id, values[id] as number)), ...targets, ...open].join(", ");
 }
 
 /** Says how many targets have been reached. */
