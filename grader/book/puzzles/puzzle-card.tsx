@@ -234,7 +234,6 @@ function AttackControls({ puzzle, figure, model: { game, playback } }: PartProps
     <>
       <button
         type="button"
-        class="reveals"
         disabled={hintCount === puzzle.hints.length}
         onClick={() => revealHint(figure, `attack ${hintCount + 1}`)}
       >
@@ -271,7 +270,7 @@ function RepairControls({
   return (
     <>
       {hasOurCode && needsNoHint ? (
-        <button type="button" class="reveals" onClick={toggleOurs}>
+        <button type="button" onClick={toggleOurs}>
           {showsOurs ? "Hide our repair" : "Our repair"}
         </button>
       ) : (
