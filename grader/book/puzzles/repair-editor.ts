@@ -28,6 +28,8 @@ export class RepairEditor {
     const extensions = [
       Prec.highest(keymap.of(["Mod-Enter", "Mod-s"].map((key) => ({ key, run })))),
       sharedExtensions,
+      // The bar at the top of the page is sticky.
+      EditorView.scrollMargins.of(() => ({ top: document.querySelector(".top-bar")?.clientHeight ?? 0 })),
       EditorView.contentAttributes.of({ "aria-label": "Your repair", tabindex: "0" }),
       EditorView.updateListener.of(({ transactions, state }) => {
         if (transactions.some((each) => each.docChanged && !each.annotation(Transaction.remote)))

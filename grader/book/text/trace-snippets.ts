@@ -1,4 +1,5 @@
 import type { RunExcerpt } from "#drawing/player/excerpt-player.tsx";
+import { loadRubric } from "#engine/course/chapters.ts";
 import { listHints } from "#engine/course/hints.ts";
 import type { MarkdownFence } from "#engine/course/parse-markdown.ts";
 import { folders, projectRoot, statePath } from "#engine/course/paths.ts";
@@ -15,7 +16,12 @@ import {
 } from "#engine/runner/load-in-process.ts";
 import type { PartVerdict } from "#engine/runner/score.ts";
 import { createSession } from "#engine/session/process-workers.ts";
-import { quietQuotations, readStepPatches } from "#engine/variants/step-patches.ts";
+import {
+  buildStepOverlay,
+  quietQuotations,
+  readStepPatches,
+  readStepSnapshots,
+} from "#engine/variants/step-patches.ts";
 import { formatReplay, parseReplay, run } from "#lib/nemesis";
 import {
   buildRecording,
@@ -124,7 +130,7 @@ export function renderStepSnippet({ attributes }: MarkdownFence): string {
 }
 
 /**
- * Grades the implementation named by `work=`, and returns the output that `npm run grade` would print for it.
+ * Grades the implementation named by `work=`, or our code after `step=`, and returns the output that `npm run grade` would print for it.
  * With `brief`, it ends after the explanation of the first failure. With `excerpt`, it has only that failure's message and trace.
  */
 export async function renderVerdictSnippet(
@@ -133,7 +139,12 @@ export async function renderVerdictSnippet(
 ): Promise<string> {
   const slug = findChapterSlug(attributes.get("verdict") ?? "");
   const part = attributes.get("part");
-  const overlay = resolveWorkAttribute(slug, attributes.get("work"));
+  const step = attributes.get("step");
+  const written =
+    part && step && readStepSnapshots(projectRoot, await loadRubric(projectRoot, slug), part)[Number(step)];
+  const overlay = written
+    ? buildStepOverlay(projectRoot, slug, "quoted-step", written.files)
+    : resolveWorkAttribute(slug, attributes.get("work"));
   const grader = await getGrader();
   const parts = part === undefined ? {} : { parts: [part] };
   const options = { chapter: slug, overlay, ...parts };
