@@ -67,8 +67,10 @@ document.addEventListener("keydown", (event) => {
 });
 
 // In these places the first click of a double click puts something new under the pointer, which the reader hasn't seen yet.
-const changingControls =
-  ":is(.quiz, .predict, .pager, #outcome, #hints, .puzzle-next) :is(a, button), #skip-reading, button:has(+ .puzzle-hints)";
+const changingControls = [
+  ":is(.quiz, .predict, .pager, #outcome, #hints, .puzzle-next) :is(a, button)",
+  "#begin, #exercise, #skip-reading, button:has(+ .puzzle-hints)",
+].join();
 document.addEventListener(
   "click",
   (event) => {

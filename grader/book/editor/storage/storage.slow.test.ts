@@ -343,7 +343,7 @@ describeBook("the editor never loses work", () => {
     await findTick(page).waitFor({ state: "detached" });
     await page.locator(".cm-content").press("ControlOrMeta+Enter");
     await page.waitForFunction(`localStorage["/course/#progress/results/01.1"].includes("failed")`);
-    await restoreVersion(page, /✓ passed 01.1/);
+    await restoreVersion(page, /✓ Passed 01.1/);
     await findTick(page).waitFor({ state: "attached" });
     await page.reload();
     await findTick(page).waitFor({ state: "attached" });
