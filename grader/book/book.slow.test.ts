@@ -275,7 +275,7 @@ describeInBrowser("the book in a browser", () => {
     expect(page.url()).toContain("#052-");
     await page.locator(".brief").waitFor({ state: "detached" });
     await page.goto(`${server.base}index.html`);
-    await page.getByText("Continue with 05.2").waitFor();
+    await page.getByText("Work on 05.2").waitFor();
     await expect
       .poll(() => page.locator(".hero .course-total").innerText())
       .toMatch(/^1 of \d+ parts of the main path$/);

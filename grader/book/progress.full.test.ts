@@ -100,7 +100,7 @@ async function expectAllProgress(page: Page, base: string): Promise<void> {
   await page.locator(".is-live").getByRole("button", { name: "Switch sides" }).click();
   await page.locator(".cm-content").press("ControlOrMeta+End");
   await page.getByText("// Mine </script> $' $&").waitFor();
-  await page.getByRole("link", { name: "Continue with 01.2" }).click();
+  await page.getByRole("link", { name: "Work on 01.2" }).click();
   await poll(() => readLabel(page, "puzzle-one-seat")).toBe("3 moves, repaired");
   await poll(() => readLabel(page, "011")).toMatch(/^9 of 9 points|since it passed/);
   await poll(() => readLabel(page, "012")).toBe("5 of 8 steps");
@@ -168,7 +168,7 @@ describeBook("progress", () => {
     const next = await page.context().newPage();
     await next.goto(base);
     await poll(() => readProgress(root).repairs[puzzle]?.text).toBe(repair);
-    await next.getByRole("link", { name: "Continue with 01.4" }).click();
+    await next.getByRole("link", { name: "Work on 01.4" }).click();
     await next.locator("body.writing .lesson-step:visible", { hasText: "Step 2 of 6" }).waitFor();
 
     writeFileAtomic(getProgressPath(root), "{");

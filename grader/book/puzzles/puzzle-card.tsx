@@ -265,8 +265,7 @@ function RepairControls({
   const { check, holds, isEdited, canUndoReset } = repair;
   const isRunning = check?.state === "running";
   const isHinted = isRevealed(figure, "repair");
-  const needsNoHint =
-    isHinted || holds || (hasOurCode && readPuzzleProgress(figure).isRepaired) || repairHint === "";
+  const needsNoHint = isHinted || holds || repairHint === "";
   return (
     <>
       {hasOurCode && needsNoHint ? (
