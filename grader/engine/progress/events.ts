@@ -276,6 +276,8 @@ function addRepairCheck(
   const isRefuted = attack && codeHash !== undefined && codeHash === puzzles[id]?.repairHash;
   if (!puzzles[id]?.isRepaired || isRefuted)
     patch(puzzles, id, { isRepaired, repairHash: isRepaired ? codeHash : undefined });
+  else if (isRepaired || codeHash === puzzles[id].laterRepairHash)
+    patch(puzzles, id, { laterRepairHash: isRepaired ? codeHash : undefined });
   if (attack) patch(puzzles, id, { attack });
 }
 
