@@ -53,7 +53,9 @@ const readExported = () =>
     ),
   );
 
-describe.each(["2.0", "2.1", "2.2.0", "2.2.1", "2.3.0"])("a folder from release %s", (release) => {
+const releases = ["2.0", "2.1", "2.2.0", "2.2.1", "2.3.0", "2.3.0-then-2.4.0", "2.4.0"];
+
+describe.each(releases)("a folder from release %s", (release) => {
   test("keeps its files and every number that it exported, and its holds can be settled", async () => {
     open(release);
     const submitted = [...readFiles()].filter(([file]) => /\/files\/|submission\.json$|secret/.test(file));
