@@ -37,6 +37,23 @@ test.each([
   expect(compile(`\n${code}`)?.error).toContain(message);
 });
 
+test.each(["const cl\ufffd = 1;", "\ufffd\ufffdconst a = 1;", "f({ \ufffdt\ufffd: 1 });", "c\0o\0n\0s\0t\0"])(
+  "a byte that isn't valid text is reported on the line where it stops the parser, with the cure: %j",
+  (code) => {
+    expect(compile(`// Zo\ufffd\nconst b = "\ufffd";\n${code}`)).toMatchObject({
+      error: expect.stringMatching(/^main.ts:3 does not parse.*Save the file as UTF-8/),
+      hasInvalidText: true,
+    });
+  },
+);
+
+test("such a byte in a comment or a string is neither an error nor blamed for one", () => {
+  const code = '// Zo\ufffd\nconst b = "\ufffd";\n';
+  expect(compile(code)?.error).toBeUndefined();
+  expect(compile(`${code}const a = ;`)?.error).toBe("main.ts:3 does not parse: unexpected token.");
+  expect(compile(`${code}const a = ;`)).not.toHaveProperty("hasInvalidText");
+});
+
 test("a missing brace is traced back to the block that it should close", () => {
   const code = "class A {\n  f() {\n    if (1) {\n      g();\n    h();\n  }\n}\n";
   expect(compile(code)?.error).toMatch(/^main.ts:8 does not parse: .* Is the `\{` on line 3 closed\?$/);

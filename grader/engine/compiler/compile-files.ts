@@ -105,6 +105,9 @@ function compileFile(
     return { file, path, isInert: isInertModule(tree), ...generated, ...(probes && { probes }) };
   } catch (error) {
     if (error instanceof ParseError) {
+      const line = findInvalidTextLine(source);
+      if (line !== undefined)
+        return { ...reject(`${path}:${line} does not parse. ${invalidTextAdvice}`), hasInvalidText: true };
       const advice = adviseOnSyntax(source, error);
       return reject(`${path}:${error.line} does not parse: ${lowercaseFirst(error.message)}.${advice}`);
     }
@@ -114,6 +117,22 @@ function compileFile(
       { cause: error },
     );
   }
+}
+
+const invalidTextAdvice =
+  "That line has bytes that aren't valid UTF-8, as when an accent is saved as Windows-1252. " +
+  "Save the file as UTF-8, and retype any letter that shows as \ufffd.";
+
+/** Returns the line of the first syntax error, if that line has bytes that aren't valid text. */
+function findInvalidTextLine(source: string): number | undefined {
+  try {
+    // The parser gives no position for U+FFFD, but it does for any other character that can't be in a name.
+    parse(source.replaceAll("\ufffd", "¤"));
+  } catch (error) {
+    if (error instanceof ParseError && /[\0\ufffd]/.test(source.split("\n")[error.line - 1] ?? ""))
+      return error.line;
+  }
+  return undefined;
 }
 
 function adviseOnSyntax(source: string, { message, line }: ParseError): string {

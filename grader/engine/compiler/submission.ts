@@ -45,6 +45,8 @@ export interface CompiledFile {
   readonly path: string;
   /** The reason why the file was rejected, including its path and line. */
   readonly error?: string;
+  /** Marks a file that was rejected for a line with bytes that aren't valid text. */
+  readonly hasInvalidText?: true;
   /** Whether loading the file only defines things. It is absent if the file was rejected, and so never runs. */
   readonly isInert?: boolean;
   /** The body of a function that the module loader runs. */

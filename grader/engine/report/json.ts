@@ -45,6 +45,8 @@ export interface PartReport {
   readonly status: PartVerdict["status"];
   /** Marks a result that an earlier run of the same code supplied. */
   readonly isReused?: true;
+  /** The files, such as "server.ts", that kept tests from loading because of bytes that aren't valid text. */
+  readonly invalidTextFiles?: readonly string[];
   /** What is left to write, if anything. */
   readonly progress?: WritingProgress;
   readonly tests: readonly TestReport[];
@@ -119,6 +121,7 @@ export function buildPartReport({
   status,
   progress,
   isReused,
+  invalidTextFiles,
   tests,
   layers,
 }: PartVerdict): PartReport {
@@ -134,6 +137,7 @@ export function buildPartReport({
     status,
     ...(progress && { progress }),
     ...(isReused && { isReused }),
+    ...(invalidTextFiles && { invalidTextFiles }),
     tests: tests.map((test, i) => buildTestReport(test, rubric.headings?.[i])),
     ...(layers && { layers }),
   };

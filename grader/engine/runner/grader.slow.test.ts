@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { createTestFolder } from "#support/test-folder.ts";
+import { buildPartReport } from "../report/json.ts";
 import { doubleTask } from "./fixture/double-task.ts";
 import { Grader } from "./grader.ts";
 import type { ResourceLimits } from "./limits.ts";
@@ -28,7 +29,10 @@ beforeAll(async () => {
 });
 afterAll(() => grader.close());
 
-async function grade(files: { [name: string]: string }, limits = shortLimits): Promise<ChapterVerdict> {
+async function grade(
+  files: { [name: string]: string | Buffer },
+  limits = shortLimits,
+): Promise<ChapterVerdict> {
   const folder = join(tempFolder, String(++count));
   mkdirSync(folder);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
@@ -69,6 +73,15 @@ test("a syntax error is reported with its line", async () => {
   const verdict = await grade({ "add.ts": `${words}export function add(a: number { return 1; }\n` });
   expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
   expect(getFirstMessage(verdict)).toMatch(/add\.ts:2 does not parse: expected `,` or `\)` but found `{`/i);
+});
+
+test("the report names a file that doesn't load for its encoding, in the parts that need it", async () => {
+  const { parts } = await grade({ "add.ts": Buffer.from(`${add}${words}const clé = 1;\n`, "latin1") });
+  expect(parts.map((part) => buildPartReport(part).invalidTextFiles)).toEqual([
+    ["add.ts"],
+    undefined,
+    undefined,
+  ]);
 });
 
 test("a type error is reported but costs no points", async () => {

@@ -254,6 +254,7 @@ export class Grader {
           typeErrors: byPart[i] ?? [],
           todos,
           layers,
+          invalidTextFiles: submission.files.filter((file) => file.hasInvalidText).map(({ file }) => file),
         }),
       );
       return scoreChapter(rubric, verdicts, others);

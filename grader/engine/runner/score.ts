@@ -46,6 +46,8 @@ export interface PartVerdict {
   readonly layers?: readonly LayerFinding[];
   /** Marks a part whose tests didn't have to run, because nothing that they depend on has changed. */
   readonly isReused?: true;
+  /** The files that kept tests from loading because of bytes that aren't valid text, if there are any. */
+  readonly invalidTextFiles?: readonly string[];
 }
 
 /** The scored result of a chapter, covering the parts that were graded. Points are in hundredths. */
@@ -73,6 +75,8 @@ export interface PartResults {
   readonly typeErrors: readonly string[];
   /** The calls of `todo` that the compiler found in the submission. */
   readonly todos: readonly TodoCall[];
+  /** The files that the compiler rejected for bytes that aren't valid text. */
+  readonly invalidTextFiles?: readonly string[];
   readonly layers?: readonly LayerFinding[] | undefined;
   readonly isReused?: true;
 }
@@ -111,6 +115,8 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
     isUnsafe: challenge.cappedBy !== undefined,
   });
   const { output, omittedLines, typeErrors, layers, isReused } = results;
+  const unloadable = tests.filter(isLoadError).flatMap(({ outcome }) => outcome.anomaly?.subjects ?? []);
+  const invalidTextFiles = results.invalidTextFiles?.filter((file) => unloadable.includes(file)) ?? [];
   const waiting = open.filter(isWaiting).map(({ outcome }) => outcome);
   const progress =
     open.length === 0 || open.some(isLoadError) ? undefined : measureProgress(rubric, results.todos, waiting);
@@ -131,6 +137,7 @@ export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict
     omittedLines,
     ...(layers && { layers }),
     ...(isReused && { isReused }),
+    ...(invalidTextFiles.length > 0 && { invalidTextFiles }),
   };
 }
 
