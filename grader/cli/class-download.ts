@@ -6,23 +6,26 @@ import { readSubmissions } from "#classroom/intake/read-submissions.ts";
 import { formatNames } from "#classroom/intake/select-files.ts";
 import { findAssignment } from "#classroom/marking/assignments.ts";
 import { describeAssignments } from "#classroom/marking/mark-class.ts";
-import { formatTime } from "#classroom/reports/marks.ts";
 import { classFiles } from "#classroom/settings/class-files.ts";
-import { getChapterSlug, getColumnKey, listAssignmentKeys } from "#classroom/settings/columns.ts";
-import { listSubmitters } from "#classroom/settings/roster.ts";
+import {
+  describeTeams,
+  getChapterSlug,
+  getColumnKey,
+  listAssignmentKeys,
+} from "#classroom/settings/columns.ts";
 import type { DownloadContents } from "#classroom/store/download.ts";
 import { addDownload } from "#classroom/store/download-log.ts";
 import { hashJson, mapFiles } from "#classroom/store/hash.ts";
 import type { SourcePack } from "#classroom/store/store.ts";
 import { createTimeReader } from "#classroom/tables/read-time.ts";
-import { listArrivals } from "#classroom/work/arrivals.ts";
 import { assertRightDeadline } from "#classroom/work/check-download.ts";
 import { type ClassFolder, readClassFolder } from "#classroom/work/class-folder.ts";
 import { listMismatches } from "#classroom/work/compare-platform.ts";
-import { type FiledDownload, findTakenMs, overlaps } from "#classroom/work/filed-downloads.ts";
+import { type FiledDownload, overlaps } from "#classroom/work/filed-downloads.ts";
 import { formatIntakeTable, type IntakeRow, listDownloadRows } from "#classroom/work/intake-table.ts";
 import { listStrays } from "#classroom/work/owner-doubts.ts";
-import { createScope, dateArrival } from "#classroom/work/sightings.ts";
+import { createScope, dateUpload } from "#classroom/work/upload-times.ts";
+import { listUploads } from "#classroom/work/uploads.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { startIntakeProgress } from "./class-output.ts";
 
@@ -51,7 +54,7 @@ export async function readDownload(
 ): Promise<{ folder: ClassFolder; packs: readonly SourcePack[] }> {
   const { root, roster, policy } = stored;
   const filing = fileUnderAssignments(stored, columns);
-  const takenMs = flags.taken === undefined ? undefined : parseTaken(flags.taken, policy.timeZone);
+  const taken = flags.taken === undefined ? undefined : parseTaken(flags.taken, policy.timeZone);
   const { packs, ...read } = await readSubmissions({
     root,
     exports,
@@ -63,7 +66,7 @@ export async function readDownload(
     jobs,
     onProgress: startIntakeProgress(),
   });
-  const contents = { ...filing, ...read, takenMs, isOnTime: flags["on-time"], isReassigned: flags.reassign };
+  const contents = { ...filing, ...read, ...taken, isOnTime: flags["on-time"], isReassigned: flags.reassign };
   const source = toPrintable(formatNames(exports.map((path) => basename(resolve(path)))));
   const folder = readClassFolder(stored.path, root, {
     log: addDownload(stored.log, contents, source, new Date()),
@@ -73,8 +76,7 @@ export async function readDownload(
   console.log(
     formatIntakeTable([...listDownloadRows(folder, download), ...(await listMismatchRows(folder, download))]),
   );
-  const taken = formatTime(new Date(findTakenMs(download, folder.downloads, policy)).toISOString(), policy);
-  console.log(`It counts as downloaded on ${taken}. If that is wrong, pass --taken=TIME.\n`);
+  console.log();
   for (const number of columns.map(getColumnKey))
     if (policy.chapters[number]?.due === undefined)
       console.log(
@@ -82,11 +84,10 @@ export async function readDownload(
       );
   if (!flags["confirm-chapters"]) assertRightAssignment(folder, download, packs);
   // The wrong folder would otherwise open a column of zeros.
-  const arrivals = listArrivals(folder).filter((one) => one.download === download);
-  if (!arrivals.some(({ owner }) => owner) && listStrays(arrivals).length === 0)
+  const uploads = listUploads(folder).filter((one) => one.download === download);
+  if (!uploads.some(({ owner }) => owner) && listStrays(uploads).length === 0)
     throw new UsageError("Nothing was taken, so the gradebook is unchanged. The table above says why.");
-  // What has been derived from a folder is cached, and some of it will differ once the files are in the store.
-  return { folder: listStrays(arrivals).length > 0 ? { ...folder } : folder, packs };
+  return { folder, packs };
 }
 
 /** Groups the columns by their deadline. An entry has one owner, so those of one deadline must have the same teams. */
@@ -101,8 +102,9 @@ function fileUnderAssignments(
   );
   const [latest = []] = assignments;
   const [first = ""] = latest;
-  const describeTeams = (column: string) => JSON.stringify(listSubmitters(folder.roster, column));
-  const different = latest.find((column) => describeTeams(column) !== describeTeams(first));
+  const different = latest.find(
+    (column) => describeTeams(folder.roster, column) !== describeTeams(folder.roster, first),
+  );
   if (different !== undefined)
     throw new UsageError(
       `Chapters ${first.slice(0, 2)} and ${different.slice(0, 2)} have different teams. Use --chapters to read them in separate commands.`,
@@ -111,13 +113,17 @@ function fileUnderAssignments(
   return { assignments, columnCount: Math.max(latest.length, keys.length) };
 }
 
-function parseTaken(text: string, timeZone: string | undefined): number {
+function parseTaken(
+  text: string,
+  timeZone: string | undefined,
+): Pick<DownloadContents, "takenMs" | "takenZone"> {
   const reading =
     text === "now" ? { time: new Date().toISOString() } : createTimeReader([text], { timeZone })(text);
   if ("problem" in reading) throw new UsageError(`--taken is "${text}", ${reading.problem}.`);
   if (Date.parse(reading.time) > Date.now())
     throw new UsageError(`--taken is "${text}", which is in the future.`);
-  return Date.parse(reading.time);
+  const isLocal = text !== "now" && "problem" in createTimeReader([text], { timeZone: undefined })(text);
+  return { takenMs: Date.parse(reading.time), takenZone: isLocal ? timeZone : undefined };
 }
 
 function assertRightAssignment(
@@ -142,10 +148,12 @@ function assertRightAssignment(
         "If both are right, add --confirm-chapters.",
     );
   // A checkout holds every week's work, so it says nothing.
-  const own = listArrivals(folder).filter((one) => one.download === download && !one.upload.checkout);
-  const uploads = own.flatMap((arrival) => {
-    const { upload, owner: submitter, home } = arrival;
-    const { blobs, versions } = packs[download.uploads.indexOf(upload)] as SourcePack;
+  const own = listUploads(folder).filter((one) => one.download === download && !one.checkout);
+  const uploads = own.flatMap((upload) => {
+    const { owner: submitter, home } = upload;
+    const { blobs, versions } = packs[
+      download.uploads.findIndex(({ entries }) => entries === upload.entries)
+    ] as SourcePack;
     const works = upload.works
       .filter(({ names, alternative }) => names.length > 0 && !alternative)
       .map(
@@ -153,7 +161,7 @@ function assertRightAssignment(
           [chapter, mapFiles(versions[folder] ?? {}, (index) => blobs[index] ?? "")] as const,
       );
     if (!submitter || works.length === 0) return [];
-    const { timeMs } = dateArrival(createScope(folder, home[0] ?? "", submitter), arrival);
+    const { timeMs } = dateUpload(createScope(folder, home[0] ?? "", submitter), upload);
     return { submitter, works: new Map(works), timeMs };
   });
   assertRightDeadline(folder, download.assignments.flat().sort(), uploads);

@@ -103,10 +103,6 @@ export async function publishMarks(
   );
   printSection("Warnings:", warnings);
   printSection(failedRegrades, problems);
-  printSection(
-    "The files for Canvas and Moodle have no row for a student without a mark:",
-    explainOmittedRows(gradebook, 10),
-  );
   const { classPage, replacedColumns } = writeReports(gradebook);
   recordPublication(folder);
   if (replacedColumns.length > 0)
@@ -117,7 +113,9 @@ export async function publishMarks(
       `Then delete ${displayPath(join(folder.path, classFiles.reports, replacedColumnsFile))} to end this reminder.`,
     ]);
   console.log(`\nClass page, feedback and exports: ${displayPath(classPage)}`);
-  return printHolds(gradebook, folder) + problems.length === 0 ? 0 : 2;
+  const heldCount = printHolds(gradebook, folder);
+  printOmissions(gradebook);
+  return heldCount + problems.length === 0 ? 0 : 2;
 }
 
 /**
@@ -158,6 +156,7 @@ export async function previewMarks(
   printInterrupted(interrupted);
   printSection(failedRegrades, problems);
   const heldCount = printHolds(gradebook, folder);
+  printOmissions(gradebook);
   console.log("\nNothing was stored. To go ahead, run the command without --dry-run.");
   return heldCount + problems.length === 0 ? 0 : 2;
 }
@@ -185,6 +184,13 @@ function printHolds(gradebook: Gradebook, { path }: ClassFolder): number {
   const command = formatCommand("class grade", [`--class=${displayPath(path) || "."}`]);
   console.log(`\nAfter an edit to class.json or roster.csv alone, run: ${command}`);
   return count;
+}
+
+function printOmissions(gradebook: Gradebook): void {
+  printSection(
+    "The files for Canvas and Moodle have no row for a student without a mark:",
+    explainOmittedRows(gradebook, 10),
+  );
 }
 
 function printInterrupted(changes: readonly MarkChange[]): void {

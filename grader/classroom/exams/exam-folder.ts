@@ -1,5 +1,5 @@
 /*
- * An exam's files, in reports/exams/NAME/ of the class folder: a paper for each version, any answer sheet, the key, and
+ * An exam's files, in exams/NAME/ of the class folder: a paper for each version, any answer sheet, the key, and
  * exam.json, which records the questions' fingerprints and templates for later exams.
  */
 

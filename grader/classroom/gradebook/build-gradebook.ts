@@ -11,6 +11,7 @@ import type { Gradebook, GradebookRow } from "./gradebook.ts";
 import { describeBasis, type HistoryEntry, reviseEntry } from "./history.ts";
 import { migrateFolder, saveLog } from "./migrate.ts";
 import { assertCurrentPoints } from "./points-rule.ts";
+import { recordExports } from "./record-exports.ts";
 
 /** Applies the current policy to the stored results, without changing the store. */
 export async function readGradebook(folder: ClassFolder, now = new Date()): Promise<Gradebook> {
@@ -22,9 +23,14 @@ export async function updateGradebook(
   folder: ClassFolder,
   now = new Date(),
 ): Promise<ExportChanges & { readonly gradebook: Gradebook }> {
-  const { gradebook, changes, interrupted, history, columnHistories } = await buildGradebook(folder, now);
+  const { gradebook, changes, interrupted, history, columnHistories, exported } = await buildGradebook(
+    folder,
+    now,
+  );
   const store = new GradebookStore(folder.path);
-  if (!store.isCurrent()) saveLog(gradebook.folder);
+  const log = store.isCurrent() ? store.readLog() : gradebook.folder.log;
+  if (!store.isCurrent() || JSON.stringify(log.exported) !== JSON.stringify(exported))
+    saveLog({ ...folder, log: { ...log, exported } });
   // This comes first, because its reasons come from comparing the marks with the columns' histories as they were.
   store.writeExportHistory(history);
   for (const [column, entries] of columnHistories) store.writeHistory(column, [...entries.values()]);
@@ -68,8 +74,14 @@ async function buildGradebook(stored: ClassFolder, now: Date) {
     };
   });
   const current = { folder, time, columns, assignments, rows };
-  const exported = reviseExportHistory(current, revised);
-  return { ...exported, gradebook: { ...current, changes: exported.history.changes }, columnHistories };
+  const revision = reviseExportHistory(current, revised);
+  const exported = recordExports(folder, assignments, allMarks, time);
+  return {
+    ...revision,
+    gradebook: { ...current, changes: revision.history.changes },
+    columnHistories,
+    exported,
+  };
 }
 
 /** Updates a student's entries in the columns' histories, and returns each of their marks with its history. */
@@ -91,7 +103,7 @@ function addToHistories(
         status: mark.isExcused ? ("excused" as const) : mark.status,
         points: mark.points,
       };
-      const isWaiting = mark.holds?.some(({ name }) => !name) && ungraded.length > 0;
+      const isWaiting = mark.holds?.some((hold) => hold.isWaiting) && ungraded.length > 0;
       const entry = isWaiting
         ? previous
         : reviseEntry(previous, student.login, revision, describeBasis(counted, policy));

@@ -1,4 +1,4 @@
-/* The checks of class.json and the roster that depend on the rubrics, or on what was exported before. */
+/* The checks of class.json that depend on the rubrics, or on what was exported before. */
 
 import { join } from "node:path";
 import { loadRubric } from "#engine/course/chapters.ts";
@@ -11,10 +11,8 @@ import { roundPoints } from "../marking/points.ts";
 import { classFiles } from "../settings/class-files.ts";
 import { getChapterSlug, getColumnKey, listChapterColumns } from "../settings/columns.ts";
 import { formatAdjustment, isAssignedInClass } from "../settings/policy.ts";
-import { findSubmitter, isSameName } from "../settings/roster.ts";
 import { GradebookStore } from "../store/store.ts";
 import type { ClassFolder } from "../work/class-folder.ts";
-import { listCollectedColumns } from "../work/filed-downloads.ts";
 import type { ExportHistory } from "./export-history.ts";
 import type { HistoryEntry } from "./history.ts";
 
@@ -105,39 +103,4 @@ function listRescaledOverrides(
       `To keep its share, add "outOf": ${earlier} to it, or to keep its points, "outOf": ${target.maxPoints}`
     );
   });
-}
-
-/**
- * Guards against an edit to the roster that would give a student someone else's mark for a finished chapter.
- *
- * @throws UsageError if a student's recorded mark came from a submitter that they no longer belong to.
- */
-export function assertTeamsUnchanged({ path, policy, roster, chapters, log, downloads }: ClassFolder): void {
-  const store = new GradebookStore(path);
-  const collected = listChapterColumns(policy, chapters).filter((column) =>
-    listCollectedColumns(downloads).has(column),
-  );
-  // A platform's groups aren't the roster's doing, and a disagreement about them holds the marks instead.
-  const groups = new Set(
-    log.downloads.flatMap(({ table }) => [...table.moodle, ...table.canvas].map(({ group }) => group)),
-  );
-  const moves = collected.flatMap((column) =>
-    store.readHistory<HistoryEntry>(column).flatMap(({ login, basis }) => {
-      const { name = basis.submitter } = findSubmitter(roster, login, column) ?? {};
-      if (basis.counted === undefined || isSameName(name, basis.submitter)) return [];
-      if (groups.has(name) || groups.has(basis.submitter)) return [];
-      return [
-        `  ${login}: chapter ${getColumnKey(column)} was submitted by ${basis.submitter}, not by ${name}`,
-      ];
-    }),
-  );
-  if (moves.length === 0) return;
-  throw new UsageError(
-    [
-      `${displayPath(join(path, classFiles.roster))} changes the teams of chapters that already have marks:`,
-      ...moves,
-      'To change teams from chapter 05 on, for example, undo the edit and add a column "team 05". ' +
-        "If the old teams were a mistake, run `npm run class grade` with --reassign.",
-    ].join("\n"),
-  );
 }

@@ -181,7 +181,10 @@ function explainRemoval(
 }
 
 /** Releases 2.0 and 2.1 kept no such history, so it starts from the files that they last wrote for Canvas. */
-function readOldExports({ path }: ClassFolder, columns: readonly ExportedColumn[]): ExportHistory {
+export function readOldExports(
+  { path }: ClassFolder,
+  columns: readonly ExportedColumn[] = [],
+): ExportHistory {
   const folder = join(path, classFiles.reports, "canvas");
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(".csv")) : [];
   // A spreadsheet may have saved a file in a format of its own.

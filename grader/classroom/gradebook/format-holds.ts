@@ -21,23 +21,32 @@ export function countHeldMarks({ rows }: Gradebook): number {
 
 /** Describes each doubt that holds any mark. The text may quote a submission. */
 export function describeHolds({ rows, assignments }: Gradebook): HoldDescription[] {
-  const groups = new Map<string, { hold: MarkHold; logins: Map<string, Set<string>> }>();
+  const groups = new Map<string, { hold: MarkHold; names: Set<string>; logins: Map<string, Set<string>> }>();
+  const firstByName = new Map<string, MarkHold>();
   for (const { student, marks } of rows)
     for (const { column, holds = [] } of marks)
-      for (const hold of holds) {
-        const { logins } = groups.getOrInsert(hold.name ?? hold.cause, { hold, logins: new Map() });
+      for (const own of holds) {
+        // Each name is explained once, and doubts with the same explanation are listed together.
+        const hold = own.name ? firstByName.getOrInsert(own.name, own) : own;
+        const key = [hold.cause, hold.step, hold.otherwise].join();
+        const { names, logins } = groups.getOrInsert(key, { hold, names: new Set(), logins: new Map() });
+        if (hold.name) names.add(hold.name);
         logins.getOrInsert(findAssignment(assignments, column).name, new Set()).add(student.login);
       }
-  return [...groups.values()].map(({ hold, logins }) => ({
+  return [...groups.values()].map(({ hold, names, logins }) => ({
     marks: [...logins].map(([name, own]) => `Assignment ${name}: ${joinWords([...own])}`),
     cause: hold.cause,
-    steps: listSteps(hold),
+    steps: listSteps(hold, [...names]),
   }));
 }
 
-/** Returns the step that settles a doubt, and the one that sets it aside. */
-export function listSteps({ name, step }: MarkHold): string[] {
-  return name && !step.includes('"setAside"')
-    ? [step, `Otherwise, add "${name}" to "setAside" in class.json.`]
-    : [step];
+/** Returns the step for each answer to some doubts that have the same explanation. */
+export function listSteps({ acceptIf, step, otherwise }: MarkHold, names: readonly string[]): string[] {
+  const addTo = (field: string) =>
+    `add ${names.map((name) => `"${name}"`).join(", ")} to "${field}" in class.json.`;
+  return [
+    acceptIf && `If ${acceptIf}, ${addTo("accept")}`,
+    step,
+    otherwise ?? (names[0] && `Otherwise, ${addTo("setAside")}`),
+  ].flatMap((sentence) => sentence || []);
 }

@@ -87,7 +87,7 @@ function storeUpload(
     sources,
     works,
     notes: failure ? [{ entry: 0, text: failure, isFailure: true }] : [],
-    ...(isCommit && { checkout: { fetchedMs: Number.MAX_SAFE_INTEGER, newestMs: timeMs, hasPushes: false } }),
+    ...(isCommit && { checkout: { newestMs: timeMs, hasPushes: false } }),
   };
 }
 
@@ -117,8 +117,8 @@ export function addTestDownload(
       ...(upload ? [storeUpload(store, columns, upload)] : []),
     ],
     skipped: [],
-    table: { ...emptyTable, ...last?.table, records, modifiedMs: time.getTime() },
-    modifiedMs: time.getTime(),
+    table: { ...emptyTable, ...last?.table, records },
+    takenMs: time.getTime(),
     isOnTime: true,
     form: "folder" as const,
     ...fields,

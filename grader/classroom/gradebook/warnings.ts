@@ -6,14 +6,15 @@ import type { ColumnMark, GradebookColumn } from "../marking/mark-types.ts";
 import { classFiles } from "../settings/class-files.ts";
 import { getColumnKey } from "../settings/columns.ts";
 import { getClosingTimeMs, isExcusedFrom } from "../settings/policy.ts";
+import { findPlace, readPlace, type Student, type StudentPlace } from "../settings/roster.ts";
 import { GradebookStore } from "../store/store.ts";
 import { toLocalTime } from "../tables/class-time.ts";
-import { listArrivals } from "../work/arrivals.ts";
 import type { ClassFolder } from "../work/class-folder.ts";
 import { collectClassWork } from "../work/class-work.ts";
 import { listMismatches } from "../work/compare-platform.ts";
 import { describeStray, listStrays } from "../work/owner-doubts.ts";
 import { findCanvasRows } from "../work/platform-facts.ts";
+import { listUploads } from "../work/uploads.ts";
 import { listSteps } from "./format-holds.ts";
 import type { Gradebook, GradebookRow } from "./gradebook.ts";
 
@@ -22,6 +23,7 @@ export function listWarnings(gradebook: Gradebook): string[] {
   const { folder, rows } = gradebook;
   return [
     ...listIdleStrays(gradebook),
+    ...listKeptPlaces(gradebook),
     ...new Set(listIncidents(folder)),
     ...new Set(rows.flatMap((row) => [...listUncountedWork(folder, row)])),
     ...listColumnWarnings(gradebook),
@@ -35,10 +37,37 @@ function listIdleStrays({ folder, rows }: Gradebook): string[] {
   const holding = new Set(
     rows.flatMap(({ marks }) => marks.flatMap(({ holds = [] }) => holds.map(({ name }) => name))),
   );
-  const strays = listStrays(listArrivals(folder).filter(({ download }) => !download.isMigrated))
+  const strays = listStrays(listUploads(folder).filter(({ download }) => !download.isMigrated))
     .map(describeStray)
     .filter(({ name }) => !holding.has(name) && !folder.policy.setAside?.includes(name));
-  return [...new Map(strays.map((one) => [one.name, [one.cause, ...listSteps(one)].join(" ")])).values()];
+  return [
+    ...new Map(
+      strays.map((one) => [one.name, [one.cause, ...listSteps(one, [one.name])].join(" ")]),
+    ).values(),
+  ];
+}
+
+/** Says that the roster has moved students since some assignments were marked: once, and for as long as such a mark is held. */
+function listKeptPlaces({ folder: { log, policy }, rows }: Gradebook): string[] {
+  const lastSeen = new Map(log.exported?.students.map(({ student }) => [student.login, student]));
+  const hasSections = [...(policy.extensions ?? []), ...(policy.overrides ?? [])].some(
+    ({ section }) => section,
+  );
+  const describe = ({ team, sections }: StudentPlace) => String([team, hasSections && sections]);
+  const isKept = (student: Student, { column, status }: ColumnMark) => {
+    const before = readPlace(lastSeen.get(student.login) ?? student, column);
+    const today = describe(readPlace(student, column));
+    const isNews = status === "held" || describe(before) !== today;
+    return isNews && describe(findPlace(student, column) ?? readPlace(student, column)) !== today;
+  };
+  return rows.flatMap(({ student, marks }) => {
+    const keys = marks.filter((mark) => isKept(student, mark)).map(({ column }) => getColumnKey(column));
+    if (keys.length === 0) return [];
+    return (
+      `${student.login} keeps their earlier section and team for ${joinWords(keys)}. ` +
+      `If those were a mistake, add --reassign --only=${student.login}.`
+    );
+  });
 }
 
 /** Names the work that a student did, but that the policy leaves out of their total. */

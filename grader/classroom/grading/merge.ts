@@ -36,9 +36,14 @@ export function mergeLogs(folder: ClassFolder, shardFolders: readonly string[]):
  * reproduce it, so a shard with another secret or other suites can't change a mark. If a shard failed to regrade a version, the
  * reason is added to the result that is already here.
  *
+ * @param onRegraded This is called with the chapter of each result that replaces one with points.
  * @returns The number of results that were taken from each shard.
  */
-export async function mergeResults(folder: ClassFolder, shardFolders: readonly string[]): Promise<number[]> {
+export async function mergeResults(
+  folder: ClassFolder,
+  shardFolders: readonly string[],
+  onRegraded?: (chapter: string) => void,
+): Promise<number[]> {
   const store = new GradebookStore(folder.path);
   const targets = await listTargets(folder, folder.chapters);
   return shardFolders.map((path) => {
@@ -58,6 +63,7 @@ export async function mergeResults(folder: ClassFolder, shardFolders: readonly s
         else if (ours && problem !== undefined && isNewFailure)
           store.writeResult(version, { ...ours, problem, problemInputs });
         else continue;
+        if (ours?.parts[0] && problem === undefined) onRegraded?.(target.chapter);
         count++;
       }
     return count;

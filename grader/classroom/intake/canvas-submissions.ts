@@ -49,13 +49,17 @@ function readSubmission(submission: ApiSubmission, group: string | undefined): C
   const lateMs = 1000 * Number(submission.seconds_late ?? Number.NaN);
   const status = submission.late_policy_status ?? "";
   const isWaived = status === "none" || status === "extended";
+  // Work that Canvas calls missing is at least past the minute of its deadline.
+  const minOverdueMs = submission.missing
+    ? 60_000
+    : submission.missing === false && lateMs === 0
+      ? 0
+      : undefined;
+  const overdueMs = status === "" && lateMs > 0 ? lateMs : minOverdueMs;
   return {
     isLate: typeof submission.late === "boolean" ? submission.late : undefined,
     teachersLateMs: isWaived ? 0 : status === "late" && lateMs >= 0 ? lateMs : undefined,
-    overdueMs:
-      timeMs === undefined && status === "" && (lateMs > 0 || (lateMs === 0 && submission.missing === false))
-        ? lateMs
-        : undefined,
+    overdueMs: timeMs === undefined ? overdueMs : undefined,
     userId: String(user_id),
     fileIds: attachments?.map(({ id }) => String(id)),
     timeMs,

@@ -12,10 +12,8 @@ import {
   type ChapterCatalog,
   formatNames,
   isStub,
-  isToolPath,
   listHelperNames,
   maxSourceBytes,
-  mayHoldCode,
   packAdvice,
   type SelectedWork,
   type UploadedFile,
@@ -42,8 +40,6 @@ type ReadFile = Pick<Substitute, "file" | "bytes" | "text">;
 
 /** Each one may have to be graded. */
 const maxSubstitutes = 16;
-/** In a larger upload, only the files whose names could be those of code are read. */
-const maxFilesToRead = 200;
 
 const listExports = (text: string) =>
   Array.from(
@@ -62,11 +58,8 @@ export async function findAlternatives(
   catalog: ChapterCatalog,
 ): Promise<AlternativeWork[]> {
   const read: ReadFile[] = [];
-  // Editors keep their histories in hidden folders.
-  const visible = files.filter(({ path }) => !isToolPath(path) && !/(^|\/)\.[^/]*\//.test(path));
-  const isSmall = visible.length <= maxFilesToRead;
-  for (const file of visible.filter(({ path }) => isSmall || mayHoldCode(path))) {
-    if (!file.isRegular || file.size > maxSourceBytes / 4) continue;
+  // A larger file couldn't be graded under any name.
+  for (const file of files.filter(({ isRegular, size }) => isRegular && size <= maxSourceBytes)) {
     const bytes = await file.read();
     const text = decodeText(bytes);
     if (/\bexport\b/.test(text) && !text.includes("\0")) read.push({ file, bytes, text });

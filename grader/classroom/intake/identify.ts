@@ -29,8 +29,8 @@ export interface EntryIdentity {
   readonly matches: readonly Submitter[];
   /** The reason why it has no owner. */
   readonly problem?: string | undefined;
-  /** Returns whether an entry without an owner could be the work of a submitter whom it neither matches nor names. */
-  mayBelongTo?(submitter: Submitter): boolean;
+  /** This is true if it has no owner because several match, and is the work of one of them. */
+  readonly isAmbiguous?: boolean;
   readonly timeMs?: number | undefined;
   /** Moodle's number for the participant or the group. */
   readonly personId?: string;
@@ -61,7 +61,7 @@ export function listOwners(roster: Roster, chapter: string): { all: Submitter[];
     isTeam && isSameName(getTeam(student, chapter) ?? "", name);
   const enrolled = listSubmitters(roster, chapter).map((submitter) => ({
     ...submitter,
-    members: [...submitter.members, ...roster.dropped.filter((student) => isIn(student, submitter))],
+    members: [...new Set([...submitter.members, ...roster.dropped.filter((one) => isIn(one, submitter))])],
   }));
   const students = roster.dropped.filter((student) => !enrolled.some((team) => isIn(student, team)));
   const dropped = listSubmitters({ students, dropped: [] }, chapter);
@@ -144,7 +144,7 @@ function requireOne(
   const matches = [...new Set(found)];
   if (matches.length < 2) return { ...identity, matches, problem: matches[0] ? undefined : ifUnknown };
   const problem = `It could belong to ${matches.map(({ name }) => name).join(" or ")}. ${ifAmbiguous}`.trim();
-  return { ...identity, matches, problem, mayBelongTo: () => false };
+  return { ...identity, matches, problem, isAmbiguous: true };
 }
 
 /** Gradescope lets a student add anyone to a group, so the group has to be a team on the roster too. */
@@ -245,14 +245,9 @@ function identifyMoodle({ name, kind }: ExportEntry, context: IdentityContext): 
   ];
   const people = rows.flatMap(findPeople);
   const teams = people.filter(({ isTeam, name }) => isTeam && isOwner(name));
-  let listed: Set<string> | undefined;
-  const mayBelongTo = ({ name }: Submitter) => {
-    listed ??= new Set(moodle.flatMap(findPeople).map((person) => person.name));
-    return !listed.has(name);
-  };
   return requireOne(
     teams.length > 0 ? teams : [...people, ...(isRenamed ? listNamesakes() : [])],
-    { ...identity, timeMs: row.timeMs, isDraft: row.status === "draft", mayBelongTo },
+    { ...identity, timeMs: row.timeMs, isDraft: row.status === "draft" },
     `The worksheet's email address for ${owner} (${row.email || "none"}) isn't in roster.csv.`,
     isRenamed
       ? `The worksheet calls participant ${id} "${row.name}".`
@@ -289,7 +284,6 @@ function identifyCanvas({ name, kind }: ExportEntry, context: IdentityContext): 
       platform: "canvas",
       key: known.length > 1 ? name : userId,
       fileId,
-      mayBelongTo: ({ members }) => members.some(({ id }) => !id),
       ownName: file ?? page,
       timeMs: submission?.timeMs,
       isLate,

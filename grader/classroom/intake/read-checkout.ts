@@ -6,12 +6,15 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join, posix } from "node:path";
 import { listLayerSlugs } from "#engine/course/layers.ts";
+import { decodeText } from "#support/decode-text.ts";
 import { runProcessSync } from "#support/subprocess.ts";
 import type { EntryNote, StoredWork } from "../store/download.ts";
 import { hashFiles } from "../store/hash.ts";
 import { findAlternatives } from "./find-alternatives.ts";
 import {
+  busyAdvice,
   type ChapterCatalog,
+  fetchAdvice,
   isSourcePath,
   isToolPath,
   maxSourceBytes,
@@ -63,6 +66,43 @@ export async function readCheckout(
   const history = all.slice(-maxVersions);
   const isCut =
     history.length < all.length || (pushes.length === 0 && existsSync(join(folder, ".git", "shallow")));
+  const tip = history.at(-1) as BranchVersion;
+  const { works, notes: ofTip } = await readBranch(git, history, catalog);
+  const lost = works.filter(
+    ({ commit, alternative }) => isCut && !alternative && commit === history[0]?.commit,
+  );
+  works.unshift(
+    ...lost.map(({ chapter, edited }) => ({
+      chapter,
+      bytes: {},
+      edited,
+      timeMs: 0,
+      problem: shallowProblem,
+    })),
+  );
+  const notes: EntryNote[] = [...ofTip, ...remarks.map((text) => ({ entry: 0, text }))];
+  const fail = (text: string) => notes.push({ entry: 0, text, isFailure: true });
+  // A later push may have overwritten an earlier one, but only a stale clone lacks the newest.
+  if ((pushes.at(-1)?.timeMs ?? 0) > tip.timeMs) fail(`The clone lacks the newest push. ${fetchAdvice}`);
+  try {
+    for await (const work of readBranches(git, tip.commit, catalog, pushes.length > 0)) works.push(work);
+    works.push(...(await readUncommitted(folder, catalog, works)));
+  } catch (error) {
+    // The commits still count, but what we couldn't look at may be better.
+    if (!(error instanceof SubmissionError)) throw error;
+    fail(`Not all of its branches and files were read. ${error.message}`);
+  }
+  const [, nested] =
+    /(?:^|\0)160000 commit \w+\t([^\0]*)/.exec(git(["ls-tree", "-r", "-z", tip.commit]).toString()) ?? [];
+  if (nested !== undefined && works.length === 0)
+    fail(
+      `${nested} is only a pointer to another repository. Delete ${nested}/.git, and commit the files themselves.`,
+    );
+  return { works, notes, hash: tip.commit, newestMs: tip.timeMs };
+}
+
+/** Returns each version of a branch in which a chapter's work changed, and then the other readings of its last one. */
+async function readBranch(git: Git, history: readonly BranchVersion[], catalog: ChapterCatalog) {
   const chapters = Object.keys(catalog.stubs);
   const works: CheckoutWork[] = [];
   const states = new Map(chapters.map((chapter) => [chapter, hashFiles({})]));
@@ -76,46 +116,26 @@ export async function readCheckout(
     );
     const { works: found } = await selectFiles([files], catalog, affected);
     for (const chapter of affected) {
-      const work = found.find((one) => one.chapter === chapter) ?? {
-        chapter,
-        files: {},
-        bytes: {},
-        edited: [],
-      };
-      const state = ("problem" in work && work.problem) || hashFiles(work.files);
+      const work = found.find((one) => one.chapter === chapter);
+      const state = work?.problem ?? hashFiles(work?.files ?? {});
       if (state === states.get(chapter)) continue;
       states.set(chapter, state);
-      if (isCut && commit === history[0]?.commit)
-        works.push({ chapter, bytes: {}, edited: work.edited, timeMs: 0, problem: shallowProblem });
-      works.push({ ...work, commit, timeMs });
+      works.push({ chapter, bytes: {}, edited: [], ...work, commit, timeMs });
     }
   }
-  const tip = history.at(-1) as BranchVersion;
   const newest = await selectFiles([tree], catalog, chapters);
   for (const work of await findAlternatives(tree, newest.works, catalog)) {
     const own = newest.works.find(({ chapter }) => chapter === work.chapter)?.edited ?? [];
-    const timeMs = findChangedMs([...own, ...work.edited]);
-    works.push({ ...work, commit: tip.commit, timeMs });
+    const { commit } = history.at(-1) as BranchVersion;
+    works.push({ ...work, commit, timeMs: findChangedMs([...own, ...work.edited]) });
   }
-  works.push(...(await listUngradedWork(git, folder, tip.commit, catalog, newest.works)));
-  const notes: EntryNote[] = [...newest.notes, ...remarks.map((text) => ({ entry: 0, text }))];
-  const fail = (text: string) => notes.push({ entry: 0, text, isFailure: true });
-  // A later push may have overwritten an earlier one, but only a stale clone lacks the newest.
-  if ((pushes.at(-1)?.timeMs ?? 0) > tip.timeMs)
-    fail("The clone lacks the newest push. The instructor has to fetch it.");
-  const [, nested] =
-    /(?:^|\0)160000 commit \w+\t([^\0]*)/.exec(git(["ls-tree", "-r", "-z", tip.commit]).toString()) ?? [];
-  if (nested !== undefined && works.length === 0)
-    fail(
-      `${nested} is only a pointer to another repository. Delete ${nested}/.git, and commit the files themselves.`,
-    );
-  return { works, notes, hash: tip.commit, newestMs: tip.timeMs };
+  return { works, notes: newest.notes };
 }
 
 const findChangedMs = (files: readonly UploadedFile[]) =>
   Math.max(0, ...files.map((file) => (file as CommittedFile).changedMs));
 
-const shallowProblem = "The clone's history starts after the deadline. Run `git fetch --unshallow` in it.";
+const shallowProblem = `The clone's history starts after the deadline. ${fetchAdvice} Run \`git fetch --unshallow\` in it.`;
 
 /**
  * git waits forever if it opens a named pipe. A repository's configuration can include any file of the checkout, so a
@@ -160,9 +180,7 @@ function openRepository(folder: string): Git {
     );
     if (cause === "success") return stdoutBytes;
     if (cause === "timeout")
-      throw new SubmissionError(
-        "git didn't finish reading it within a minute. If this machine was busy, run the command again.",
-      );
+      throw new SubmissionError(`git didn't finish reading it within a minute. ${busyAdvice}`);
     const reason = cause === "output" ? "it is too large" : stderr.split("\n")[0] || summary;
     throw new SubmissionError(`git can't read it (${reason}). Check that it is a full clone with a commit.`);
   };
@@ -250,7 +268,7 @@ function* listTrees(git: Git, versions: readonly BranchVersion[]) {
   }
 }
 
-/** Returns each blob by its ID. The source files are read in one call, as far as they fit. */
+/** Returns each blob by its ID. As many as fit are read in one call, starting with the source files. */
 function readBlobs(git: Git, files: readonly { id: string; path: string }[]) {
   const ask = (format: string, ids: readonly string[]) =>
     git(["cat-file", format], ids.map((id) => `${id}\n`).join(""));
@@ -261,14 +279,14 @@ function readBlobs(git: Git, files: readonly { id: string; path: string }[]) {
   if (sizes.values().some(Number.isNaN))
     throw new SubmissionError("It lacks some of its files. Clone it again, in full.");
   let total = 0;
-  const batch = [...new Set(files.filter(({ path }) => isSourcePath(path)).map(({ id }) => id))].filter(
-    (id) => {
-      const size = sizes.get(id) as number;
-      if (size > maxSourceBytes) return false;
-      total += size + 100;
-      return total < 30e6;
-    },
-  );
+  const batch = [
+    ...new Set([...files.filter(({ path }) => isSourcePath(path)).map(({ id }) => id), ...ids]),
+  ].filter((id) => {
+    const size = sizes.get(id) as number;
+    if (size > maxSourceBytes) return false;
+    total += size + 100;
+    return total < 30e6;
+  });
   let rest = ask("--batch=", batch);
   const contents = new Map<string, Buffer>();
   for (const id of batch) {
@@ -282,43 +300,42 @@ function readBlobs(git: Git, files: readonly { id: string; path: string }[]) {
 }
 
 /** Reading a branch takes several calls of git, and the reader's time is limited. */
-const maxBranches = 10;
-const maxBranchVersions = 200;
+const maxBranches = 30;
 
-/** Returns as alternatives the work on the most recent other branches, local or remote, and that which isn't committed. */
-async function listUngradedWork(
-  git: Git,
-  folder: string,
-  tip: string,
-  catalog: ChapterCatalog,
-  graded: readonly SelectedWork[],
-): Promise<CheckoutWork[]> {
-  const found: CheckoutWork[] = [];
-  const add = async (files: readonly UploadedFile[], details: Partial<CheckoutWork>) => {
-    for (const work of (await selectFiles([files], catalog, Object.keys(catalog.stubs))).works) {
-      const current = graded.find(({ chapter }) => chapter === work.chapter)?.files;
-      if (Object.entries(work.files).some(([name, text]) => current?.[name] !== text))
-        found.push({ ...work, ...details, ...(details.commit && { timeMs: findChangedMs(work.edited) }) });
+/** Yields as alternatives the work on the other branches, local or remote. One that was merged late may have been punctual. */
+async function* readBranches(git: Git, tip: string, catalog: ChapterCatalog, hasPushes: boolean) {
+  const graded = new Set(listCommitDates(git, tip).map(({ commit }) => commit));
+  const format = "--format=%(objectname) %(refname:lstrip=2) %(symref:lstrip=3)";
+  const lines = splitLines(
+    git(["for-each-ref", "--sort=-committerdate", format, "refs/heads", "refs/remotes"]),
+  );
+  const refs = lines.map((line) => line.split(" ") as [commit: string, name: string, target: string]);
+  const defaults = ["HEAD", "main", "master", ...refs.map(([, , target]) => target)];
+  // After a fast-forward, only the name of a branch shows that its commit may have been pushed earlier.
+  const isOwn = ([commit, name]: (typeof refs)[number]) =>
+    !graded.has(commit) || (hasPushes && !defaults.includes(posix.basename(name)));
+  const branches = new Map(refs.filter(isOwn).map(([commit, name]) => [commit, name]));
+  for (const [last, name] of branches.entries().take(maxBranches)) {
+    const own = listCommitDates(git, last).filter(({ commit }) => commit === last || !graded.has(commit));
+    for (const work of (await readBranch(git, own.slice(-maxVersions), catalog)).works) {
+      const alternative = [work.alternative ?? [], `the branch ${name}`].flat().join(" on ");
+      if (work.edited.length > 0 || work.problem) yield { ...work, alternative };
     }
-  };
-  const options = [`--no-merged=${tip}`, `--count=${maxBranches}`, "--sort=-committerdate"];
-  const format = "--format=%(objectname) %(refname:lstrip=2)";
-  try {
-    for (const line of splitLines(git(["for-each-ref", ...options, format, "refs/heads", "refs/remotes"]))) {
-      const [commit = "", branch] = line.split(" ");
-      const { files = [] } =
-        [...listTrees(git, listCommitDates(git, commit).slice(-maxBranchVersions))].at(-1) ?? {};
-      await add(files, { commit, alternative: `the branch ${branch}` });
-    }
-    const files = omitCourseFiles(listFolder(folder)).map((file) => ({
-      ...file,
-      entry: 0,
-      label: file.path,
-    }));
-    await add(files, { alternative: "files that aren't in the graded commit" });
-  } catch (error) {
-    // None of this is graded by itself, so a problem in it is no reason to reject the commits.
-    if (!(error instanceof SubmissionError)) throw error;
   }
-  return found;
+  if (branches.size > maxBranches) throw new SubmissionError(`It has more than ${maxBranches} branches.`);
+}
+
+/** Returns as alternatives the work in a checkout's files that differs from its last commit's. */
+async function readUncommitted(folder: string, catalog: ChapterCatalog, works: readonly CheckoutWork[]) {
+  const files = omitCourseFiles(listFolder(folder)).map((file) => ({ ...file, entry: 0, label: file.path }));
+  const isNew = ({ chapter, bytes }: SelectedWork) => {
+    const committed = works.findLast((one) => one.chapter === chapter && !one.alternative)?.bytes;
+    return Object.entries(bytes).some(
+      ([name, own]) => decodeText(own) !== decodeText(committed?.[name] ?? Buffer.of()),
+    );
+  };
+  const { works: found } = await selectFiles([files], catalog, Object.keys(catalog.stubs));
+  return found
+    .filter(isNew)
+    .map((work) => ({ ...work, alternative: "files that aren't in the graded commit" }));
 }

@@ -40,8 +40,7 @@ export interface IntakeOptions extends TimesOptions {
 }
 
 /** What some exports hold. */
-export interface ReadExports
-  extends Pick<DownloadContents, "uploads" | "skipped" | "table" | "modifiedMs" | "form"> {
+export interface ReadExports extends Pick<DownloadContents, "uploads" | "skipped" | "table" | "form"> {
   readonly packs: readonly SourcePack[];
 }
 
@@ -89,8 +88,6 @@ export async function readSubmissions(options: IntakeOptions): Promise<ReadExpor
   };
   options.onProgress?.(done, groups.length);
   await Promise.all(Array.from({ length: options.jobs ?? 1 }, drainQueue));
-  const listTimes = ({ source, group }: (typeof groups)[number]) =>
-    group.map((entry) => findModifiedMs(source, entry));
   const forms = new Set(sources.map(({ form }) => form));
   return {
     uploads: results.map(({ upload }) => upload),
@@ -100,24 +97,12 @@ export async function readSubmissions(options: IntakeOptions): Promise<ReadExpor
       return reason ? { entry: entry.name, reason } : [];
     }),
     table,
-    modifiedMs: groups.flatMap(listTimes).reduce((a, b) => Math.max(a, b), 0),
     form: forms.size === 1 ? ([...forms][0] as DownloadContents["form"]) : "folder",
   };
 }
 
 const compareNames = (a: ExportEntry, b: ExportEntry) => (a.name < b.name ? -1 : 1);
 const findPrefix = (path: string) => /^(.+-)submissions$/.exec(basename(path))?.[1];
-
-/** A folder's own time is no use, since renaming an entry or opening it in Finder changes that. */
-function findModifiedMs({ path, form, listing }: OpenedExport, { name, kind }: ExportEntry): number {
-  if (form === "zip") return statSync(path).mtimeMs;
-  if (kind === "special") return 0;
-  const inside = kind === "checkout" ? [".git/HEAD", ".git/FETCH_HEAD"] : [];
-  const stats = ["", ...inside].map((file) =>
-    lstatSync(join(path, listing.prefix, name, file), { throwIfNoEntry: false }),
-  );
-  return Math.max(...stats.map((one) => one?.mtimeMs ?? 0));
-}
 
 function assertRepositoriesExist(
   { timesFile }: IntakeOptions,
@@ -196,11 +181,7 @@ async function readUpload(
     };
   });
   const pack = { blobs: blobs.map((blob) => blob.toString("latin1")), versions };
-  const checkout = {
-    fetchedMs: findModifiedMs(source, first),
-    newestMs: result.newestMs ?? 0,
-    hasPushes: pushes.length > 0,
-  };
+  const checkout = { newestMs: result.newestMs ?? 0, hasPushes: pushes.length > 0 };
   const upload = {
     entries: entries.map(({ name }) => name),
     kind: first.kind,

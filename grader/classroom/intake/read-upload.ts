@@ -142,11 +142,11 @@ function readOnce(file: StoredFile): StoredFile["read"] {
   };
 }
 
-/** An archive may have lost its ending. */
+/** An archive may have lost its ending. A file that is too large to look into might be one. */
 async function mayBeArchive(file: UploadedFile): Promise<boolean> {
   if (archiveExtension.test(file.path)) return true;
-  const isCandidate = file.isRegular && file.size <= maxSourceBytes && !isSourcePath(file.path);
-  return isCandidate && isArchive(await file.read());
+  if (!file.isRegular || isSourcePath(file.path)) return false;
+  return file.size > maxArchiveBytes || isArchive(await file.read());
 }
 
 /** Without the names of their files, all uploads that have no code would seem to be the same. */

@@ -6,6 +6,7 @@ import { runConfined } from "#engine/runner/sandbox/confined.ts";
 import { sum } from "#engine/runner/score.ts";
 import type { ExportListing, ReaderRequest, ReaderResult, ReaderWork } from "./reader-protocol.ts";
 import {
+  busyAdvice,
   maxSourceBytes,
   maxSourceFiles,
   packAdvice,
@@ -54,7 +55,7 @@ const resultSchema = v.object({
 
 /** These bound the work that one upload can cause outside the sandbox, across all of its versions. */
 const maxTotalBytes = 300e6;
-const maxAlternatives = 200;
+const maxAlternatives = 2000;
 
 const failures = {
   time: "Reading it took too long.",
@@ -75,7 +76,10 @@ async function runReader<Response>(request: ReaderRequest, mounts: Mounts, schem
     // A listing covers the files of the whole class.
     limits: request.type === "list" ? { cpuSeconds: 600, wallSeconds: 1800 } : {},
   });
-  if (result.failure) throw new SubmissionError(`${failures[result.failure]} ${packAdvice}`);
+  if (result.failure)
+    throw new SubmissionError(
+      `${failures[result.failure]} ${result.failure === "time" ? busyAdvice : packAdvice}`,
+    );
   let response: unknown;
   try {
     response = JSON.parse(result.output);

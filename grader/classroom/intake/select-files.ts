@@ -62,9 +62,18 @@ export const packAdvice = "Create the archive with `npm run pack`.";
 
 /** The fault is on the grading machine, so uploading again wouldn't help. */
 export const permissionAdvice = "Whoever grades the class needs permission to read it.";
+export const fetchAdvice = "Whoever grades the class needs to fetch it.";
+export const busyAdvice = "If the grading machine was busy, reading it again will help.";
 
 const misnamedSource = /\.([cm]?js|[cm]ts|[jt]sx|ts\.(bak|orig))$/i;
-const toolFolders = new Set(["node_modules", "node_modules.zip", ".git", "__macosx", folders.state]);
+const toolFolders = new Set([
+  "node_modules",
+  "node_modules.zip",
+  ".git",
+  ".history",
+  "__macosx",
+  folders.state,
+]);
 const courseFolders = new Set<string>([folders.grader, folders.lib, folders.chapters]);
 
 /** Returns true for a path that a tool created, and that never holds a student's code. */
@@ -78,12 +87,6 @@ export function isSourcePath(path: string): boolean {
   const name = foldFileName(posix.basename(path));
   return /\.ts(\.txt)?$/.test(name) && !ungradedFileName.test(name) && !isToolPath(path);
 }
-
-/** Returns true if the path may be a source file under any name, such as "ring.ts~", "ring.js", "ring" or any in a chapter's folder. */
-export const mayHoldCode = (path: string): boolean =>
-  (/\.[cm]?[jt]sx?(\W|$)|\.txt$|^[^.]*$/i.test(posix.basename(path)) ||
-    /(^|\/)\d\d-[^/]+\/[^/]+$/.test(path)) &&
-  !isToolPath(path);
 
 /** Leaves out the course's own folders, if the files include a whole workbook. */
 export function omitCourseFiles<File extends { readonly path: string }>(files: readonly File[]): File[] {

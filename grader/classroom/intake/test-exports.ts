@@ -59,7 +59,7 @@ export async function readExports(
   ].reverse();
   const log = addDownload(
     { downloads: [] },
-    { ...read, assignments, columnCount: 1, modifiedMs: 2e12, isOnTime },
+    { ...read, assignments, columnCount: 1, isOnTime },
     "export",
     new Date(2e12),
   );

@@ -1,5 +1,5 @@
 /* Reads the file behind `--times`. Neither Canvas's nor Moodle's export of files says when they were submitted. */
-import { existsSync, statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { listChapters } from "#engine/course/chapters.ts";
 import { readUnicodeFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
@@ -68,13 +68,13 @@ export function readTimes(options: TimesOptions, column: string): DownloadTable 
     throw new UsageError(
       `${path} has a column "${zone.name}", which wouldn't be read. Remove it, and pass --time-zone or give each time an offset.`,
     );
-  const none = { ...emptyTable, modifiedMs: statSync(path).mtimeMs };
+  const none = { ...emptyTable, timeZone: options.timeZone ? undefined : timeZone };
   if (table && table.format !== worksheetFormat)
     return { ...none, records: parseRecords(table.rows, path, column, { ...options, timeZone }) };
   if (exports.length > 1)
     throw new UsageError(`${path} describes one assignment, so pass only that assignment's export with it.`);
   if (table) return { ...none, moodle: parseWorksheet(table.rows, path, timeZone) };
-  return { ...none, canvas: parseCanvasSubmissions(text, path) };
+  return { ...emptyTable, canvas: parseCanvasSubmissions(text, path) };
 }
 
 function parseRecords(
@@ -87,6 +87,7 @@ function parseRecords(
   const joinTime = ({ cells: { date = "", time = "" } }: TableRow) =>
     /\d{4}[/.-]|[/.-]\d{4}/.test(time) ? time : `${date} ${time}`.trim();
   const readTime = createTimeReader(rows.map(joinTime), { timeZone });
+  const readWithoutZone = createTimeReader(rows.map(joinTime), { timeZone: undefined });
   const chapters = listChapters(root);
   const records: TimeRecord[] = [];
   const stated = new Map<string, number>();
@@ -117,7 +118,8 @@ function parseRecords(
     if (chapter && !slug) throw invalid(`has the unknown chapter ${JSON.stringify(chapter)}`);
     if (!commit && stated.getOrInsert(`${submitter} ${slug}`, timeMs) !== timeMs)
       throw invalid(`has a second time for ${submitter}. Keep only one`);
-    records.push({ login, repository, chapter: slug, commit, timeMs });
+    const hasOffset = "time" in readWithoutZone(joinTime(row));
+    records.push({ login, repository, chapter: slug, commit, timeMs, hasOffset });
   }
   return records;
 }

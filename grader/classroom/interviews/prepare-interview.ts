@@ -40,7 +40,7 @@ export async function prepareInterview(
   request: InterviewRequest,
   sandbox: SandboxCommand,
 ): Promise<InterviewPlan> {
-  const path = `interviews/${request.chapter}/saved/${hashJson({ ...request, files: hashFiles(request.files) })}.json`;
+  const path = `${request.chapter}/saved/${hashJson({ ...request, files: hashFiles(request.files) })}.json`;
   const saved = out.keep(path);
   if (saved) return JSON.parse(saved.toString());
   // A sandbox lasts as long as its worker, so no two submissions may share a grader.

@@ -23,7 +23,7 @@ export function renderInterviews(
   const style = readFileSync(join(projectRoot, "grader/classroom/interviews/sheets.css"), "utf8");
   const Body = kind === "sheets" ? Sheet : Key;
   return renderPage(
-    { title: `Interview ${kind}: ${chapter}`, site, base: "../../" },
+    { title: `Interview ${kind}: ${chapter}`, site, base: "../" },
     <>
       <style dangerouslySetInnerHTML={{ __html: style }} />
       {interviews.map((interview) => (

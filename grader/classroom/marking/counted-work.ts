@@ -27,6 +27,8 @@ export interface CountedAssignment {
   readonly mark: AssignmentMark;
   /** One entry for each of its columns that has been collected. */
   readonly columns: readonly CountedColumn[];
+  /** The free late days that its deadline gets, and the mark that it would have with 0, 1, 2, … of them. */
+  readonly freeDays?: { readonly used: number; readonly pointsByDays: readonly (number | undefined)[] };
 }
 
 /** One student's mark for a column, with the work that it was chosen from. */
@@ -70,7 +72,8 @@ function countColumn(policy: GradingPolicy, work: ScoredWork, student: Student):
     maxPoints: column.maxPoints,
     submission,
     otherSubmissions,
-    timeZone: policy.timeZone,
+    timeZone: work.timeZone,
+    hasTimeLeft: work.hasTimeLeft,
     due: work.due,
     extension: work.extension,
     ...overrides,
@@ -104,7 +107,7 @@ function isWorkOnColumn(
  * the student expects.
  */
 function compareSubmissions(a: MarkedSubmission, b: MarkedSubmission): number {
-  const getTime = ({ submittedAt, takenAt }: MarkedSubmission) => Date.parse(submittedAt ?? takenAt);
+  const getTime = ({ submittedAt, receivedAt }: MarkedSubmission) => Date.parse(submittedAt ?? receivedAt);
   return (
     b.points - a.points ||
     a.graceDays - b.graceDays ||

@@ -41,10 +41,10 @@ function markSubmission(
   submission: EligibleSubmission,
   { graceDays, penaltyPercent }: LatePenalty,
 ): MarkedSubmission {
-  const { id, version, origin, submittedAt, takenAt, receivedAt, daysLate } = submission;
+  const { id, version, origin, submittedAt, receivedAt, daysLate } = submission;
   const { parts: stored = [] } = submission.result ?? {};
   const { maxPoints, extraCredit = 0 } = column;
-  const reports = stored.map(({ report }) => report);
+  const reports = stored.flatMap(({ report }) => (column.isRubricKept ? scalePart(column, report) : report));
   const isInThisInstallment = (part: string) => !column.otherParts?.includes(part);
   // In a report, `stretch` marks the optional parts. For a class, those are the ones that it doesn't assign.
   const parts = reports
@@ -62,7 +62,6 @@ function markSubmission(
     origin,
     path: version ? store.getPath(version) : "",
     submittedAt,
-    takenAt,
     receivedAt,
     daysLate,
     // Late days would buy nothing for work without points.
@@ -80,6 +79,14 @@ function markSubmission(
         isInThisInstallment(part) ? runs : [],
       ),
   };
+}
+
+/** Returns a report on the scale of the rubric that its column was exported with. A part that was added since doesn't count. */
+function scalePart({ rubric }: GradebookColumn, report: PartReport): PartReport | [] {
+  const kept = rubric?.find(({ part }) => part === report.part);
+  if (!kept) return [];
+  const points = roundPoints((report.points * kept.points) / (report.maxPoints || 1));
+  return { ...report, points, maxPoints: kept.points, stretch: Boolean(kept.stretch) };
 }
 
 function sumAssignedParts(chapter: string, parts: readonly PartReport[]): ChapterReport {

@@ -31,25 +31,25 @@ export interface EligibleWork extends Omit<ColumnWork, "column"> {
 /** Returns a submitter's eligible work on a column. It is the same for all members of a team. */
 export function selectEligibleWork(
   store: MarkSource,
-  { timeZone, maxAttempts }: GradingPolicy,
+  { maxAttempts }: GradingPolicy,
   column: GradebookColumn,
   work: ColumnWork,
   now: Date,
 ): EligibleWork {
-  const clock = { timeZone, due: work.due };
-  const byAttempts = Map.groupBy(work.submissions, ({ attemptsOf }) => attemptsOf);
   // Each installment has its own attempts, or an early week could use up those of a later one.
-  const allowed = maxAttempts
-    ? [...byAttempts.values()].flatMap((all) => keepFirstAttempts(all, maxAttempts))
-    : work.submissions;
+  const allowed = work.submissions.filter(({ attemptsOf, version }) => {
+    const rivals = work.submissions.filter((one) => [attemptsOf || work.column, ""].includes(one.attemptsOf));
+    return !maxAttempts || listFirstAttempts(rivals, maxAttempts).has(version?.code);
+  });
   return {
     ...work,
     column,
-    isOverdue: countDaysLate(new Date(Math.min(work.checkedMs, now.getTime())).toISOString(), clock) > 0,
+    isOverdue: countDaysLate(new Date(Math.min(work.checkedMs, now.getTime())).toISOString(), work) > 0,
+    hasTimeLeft: work.hasTimeLeft || countDaysLate(now.toISOString(), work) === 0,
     submissions: allowed.map((submission) => ({
       ...submission,
       result: submission.version && store.readResult(submission.version),
-      daysLate: submission.statedDaysLate ?? countDaysLate(submission.submittedAt, clock),
+      daysLate: submission.statedDaysLate ?? countDaysLate(submission.submittedAt, work),
     })),
     excessCount: work.submissions.filter((one) => one.attemptsOf === work.column && !allowed.includes(one))
       .length,
@@ -57,17 +57,17 @@ export function selectEligibleWork(
 }
 
 /**
- * Keeps the submissions of the first attempts. An attempt is all the new code that one download had, since that is one
- * round of feedback, however many commits it has. Going by arrival means that no submission can displace one that counts.
+ * Returns the code of the first attempts. An attempt is all the new code that one download had, since that is one round of feedback,
+ * however many commits it has. Work that came with another assignment spends none, and counts only while some are left.
  */
-function keepFirstAttempts(all: readonly Submission[], maxAttempts: number): Submission[] {
+function listFirstAttempts(all: readonly Submission[], maxAttempts: number): Set<string | undefined> {
   const attempts = new Set<string>();
   const codes = new Set<string | undefined>();
-  for (const { version, receivedAt } of all.toSorted(
-    (a, b) => Date.parse(a.receivedAt) - Date.parse(b.receivedAt),
-  )) {
-    if (!codes.has(version?.code) && attempts.size < maxAttempts) attempts.add(receivedAt);
-    if (attempts.has(receivedAt)) codes.add(version?.code);
+  const inOrder = all.toSorted((a, b) => Date.parse(a.receivedAt) - Date.parse(b.receivedAt));
+  for (const { version, receivedAt, attemptsOf } of inOrder) {
+    if (codes.has(version?.code) || (attempts.size >= maxAttempts && !attempts.has(receivedAt))) continue;
+    if (attemptsOf) attempts.add(receivedAt);
+    codes.add(version?.code);
   }
-  return all.filter(({ version }) => codes.has(version?.code));
+  return codes;
 }

@@ -3,6 +3,8 @@
  * A held mark has no points and no submission, so no report or export can show a number for it.
  */
 
+import { joinWords } from "#lib/text";
+import { getColumnKey } from "../settings/columns.ts";
 import type { GradingPolicy } from "../settings/policy.ts";
 import type { Student } from "../settings/roster.ts";
 import type { WorkVersion } from "../store/store.ts";
@@ -14,12 +16,13 @@ import {
   nameDoubt,
   type Submission,
 } from "../work/column-work.ts";
-import { type CountedAssignment, sumAssignment } from "./counted-work.ts";
-import { describeSource } from "./earned-points.ts";
+import { type CountedAssignment, type CountedColumn, sumAssignment } from "./counted-work.ts";
+import { describeSource, type ScoredSubmission } from "./earned-points.ts";
 import type { MarkSource } from "./eligible-work.ts";
+import type { MarkHold } from "./mark-types.ts";
 
 /** A doubt, with the column whose work it changes. */
-export type ColumnDoubt = Doubt & { readonly column: string };
+export type ColumnDoubt = Doubt & MarkHold & { readonly column: string };
 
 const isGraded = (store: MarkSource, { version }: Submission) =>
   Boolean(version && store.readResult(version)?.parts[0]);
@@ -32,7 +35,7 @@ export function separateUngraded(
   const ungraded = work.submissions.filter((one) => !isGraded(store, one));
   const all = [
     ...doubts,
-    ...ungraded.map((one) => ({ ...explainUngraded(store, work, one), apply: addSubmissions([one]) })),
+    ...ungraded.map((one) => ({ ...explainUngraded(store, one), apply: addSubmissions([one]) })),
   ];
   return {
     work: { ...work, submissions: work.submissions.filter((one) => !ungraded.includes(one)) },
@@ -40,17 +43,12 @@ export function separateUngraded(
   };
 }
 
-function explainUngraded(
-  store: MarkSource,
-  { submitter }: ColumnWork,
-  submission: Submission,
-): Omit<Doubt, "apply"> {
-  const { version, id } = submission;
-  const name = nameDoubt(submitter.name, id);
+/** None of these has a name, since the work may be perfectly good, and mustn't be set aside. */
+function explainUngraded(store: MarkSource, submission: Submission): MarkHold {
+  const { version } = submission;
   const { problem } = (version && store.readResult(version)) ?? {};
   if (problem !== undefined)
     return {
-      name,
       cause: `The grader failed on ${describeSource(submission)}. ${problem}`,
       step: "Remove the cause and run `npm run class grade` again, or set the mark with an override.",
     };
@@ -58,12 +56,47 @@ function explainUngraded(
     return {
       cause: "A submission is waiting to be graded.",
       step: "Run `npm run class grade` without --only or --chapters.",
+      isWaiting: true,
     };
   return {
-    name,
     cause: `The gradebook folder has lost the files of ${describeSource(submission)}.`,
     step: "Restore the folder from your backup, or grade their download again.",
   };
+}
+
+/** Returns the doubts that only the tests can raise: about a file that isn't valid text, and an upload that starts no assigned part. */
+export function doubtResults({ columns }: CountedAssignment): ColumnDoubt[] {
+  const listParts = ({ marked }: ScoredSubmission) => marked.report.parts;
+  const isStarted = (one: ScoredSubmission) =>
+    listParts(one).some(({ status, stretch }) => !stretch && status !== "not-started");
+  const listInvalid = (one: ScoredSubmission) =>
+    listParts(one).flatMap((part) => part.invalidTextFiles ?? []);
+  const getTimeMs = (one: Submission) => Date.parse(one.submittedAt ?? one.receivedAt);
+  const hasWork = columns.some(({ work }) => work.submissions.some(isStarted));
+  return columns.flatMap(({ work: { column, submitter, submissions } }: CountedColumn) =>
+    submissions.flatMap((one): ColumnDoubt | [] => {
+      const files = [...new Set(listInvalid(one))];
+      const isRepairedBy = (other: ScoredSubmission) =>
+        !listInvalid(other)[0] && other.daysLate <= one.daysLate && getTimeMs(other) >= getTimeMs(one);
+      const isIdle = !hasWork && !one.isForOtherColumn && one.origin.platform !== "git";
+      if (files[0] ? submissions.some(isRepairedBy) : !isIdle) return [];
+      const time = one.submittedAt
+        ? `a file of times that gives it the time ${one.submittedAt}`
+        : "--on-time";
+      return {
+        column: column.slug,
+        name: nameDoubt(submitter.name, column.slug, one.version?.code),
+        cause: files[0]
+          ? `In ${describeSource(one)}, ${joinWords(files)} can't load, because it isn't saved as UTF-8. It is in ${one.marked.path}.`
+          : `${describeSource(one)} has no work on the assigned parts of chapter ${getColumnKey(column.slug)}.`,
+        step:
+          `${files[0] ? "Save the work as UTF-8" : "Get the work that they meant to hand in"}, put it in a folder named ` +
+          `${submitter.name}, and grade that folder with --chapters=${getColumnKey(column.slug)} and ${time}.`,
+        // With the same code, it uses no other attempt. Without a result, it might earn anything.
+        apply: addSubmissions([{ ...one, version: one.version && { ...one.version, folder: "" } }]),
+      };
+    }),
+  );
 }
 
 /** One student's work, and the function that marks it. */
@@ -99,7 +132,7 @@ export function findHolds(
     const held = [...new Set(changed)].filter((column) => !isCombined || !holds.has(column));
     for (const column of held) holds.getOrInsert(column, []).push(...some);
     for (const submission of held.length > 0 ? added : [])
-      if (submission.version && !isGraded(store, submission)) ungraded.push(submission.version);
+      if (submission.version?.folder && !isGraded(store, submission)) ungraded.push(submission.version);
     return held.length > 0;
   };
   const harmless = doubts.filter((doubt) => !examine([doubt], false));
@@ -139,13 +172,11 @@ export function applyHolds(
   policy: GradingPolicy,
   counted: CountedAssignment,
   student: Student,
-  holds: ReadonlyMap<string, readonly ColumnDoubt[]>,
+  holds: ReadonlyMap<string, readonly MarkHold[]>,
 ): CountedAssignment {
   if (!counted.columns.some(({ mark }) => holds.has(mark.column))) return counted;
   const columns = counted.columns.map(({ mark, work }) => {
-    const own = holds
-      .get(mark.column)
-      ?.map(({ name, cause, step }) => ({ ...(name && { name }), cause, step }));
+    const own = holds.get(mark.column);
     const blank = { status: "held" as const, points: undefined, submission: undefined, otherSubmissions: [] };
     return { work, mark: own ? { ...mark, ...blank, holds: own, heldSubmission: mark.submission } : mark };
   });

@@ -5,6 +5,7 @@ import { sum } from "#engine/runner/score.ts";
 import { getChapterSlug, getColumnKey, listChapterColumns, listColumnKeys } from "../settings/columns.ts";
 import {
   type GradingPolicy,
+  getTimeZone,
   isAssigned,
   isAssignedInClass,
   isSolutionReleased,
@@ -85,29 +86,33 @@ export async function describeAssignments(folder: ClassFolder, now: Date): Promi
 
 /** Returns a column of the gradebook, without its marks. */
 async function describeColumn(
-  { root, policy, downloads }: ClassFolder,
+  { root, policy, downloads, log }: ClassFolder,
   slug: string,
   now: Date,
 ): Promise<GradebookColumn> {
-  const { title, parts: allParts } = await loadRubric(root, getChapterSlug(slug));
+  const { title, parts } = await loadRubric(root, getChapterSlug(slug));
+  const installed = parts.map(({ part, points, stretch = false }) => ({ part, points, stretch }));
+  const rubric = log.exported?.columns[getColumnKey(slug)]?.rubric ?? installed;
   const entry = policy.chapters[getColumnKey(slug)] ?? {};
   const keys = listColumnKeys(policy, slug);
   const isLast = keys.at(-1) === getColumnKey(slug);
   const earlierParts = keys
     .filter((key) => key < getColumnKey(slug))
     .flatMap((key) => policy.chapters[key]?.parts ?? []);
-  const otherParts = allParts
+  const otherParts = rubric
     .filter((part) => !isAssigned(entry, part) && (!isLast || isAssignedInClass(policy, part)))
     .map(({ part }) => part);
   const { due, points, solutions: _, ...settings } = entry;
-  const maxPoints = points ?? sum(allParts.map((part) => (isAssigned(entry, part) ? part.points : 0)));
+  const maxPoints = points ?? sum(rubric.map((part) => (isAssigned(entry, part) ? part.points : 0)));
   return {
     ...settings,
     slug,
     title,
     due,
-    timeZone: policy.timeZone,
+    timeZone: getTimeZone(policy, slug),
     maxPoints,
+    rubric,
+    isRubricKept: JSON.stringify(rubric) !== JSON.stringify(installed),
     otherParts,
     earlierParts,
     isCollected: listCollectedColumns(downloads).has(slug),

@@ -3,6 +3,7 @@
 import type { ChapterReport, PartReport } from "#engine/report/json.ts";
 import type { ColumnPolicy, DeadlineExtension, MarkOverrides } from "../settings/policy.ts";
 import type { Submitter } from "../settings/roster.ts";
+import type { PartWorth } from "../store/export-record.ts";
 import type { StoredExplanation } from "../store/results.ts";
 import type { ClassClock } from "../tables/class-time.ts";
 import type { Doubt, Submission, UploadRemarks } from "../work/column-work.ts";
@@ -17,6 +18,9 @@ export interface GradebookColumn extends ClassClock, Omit<ColumnPolicy, "due" | 
   readonly due: string | undefined;
   /** The gradebook value of full marks. */
   readonly maxPoints: number;
+  /** The chapter's parts as they were when it was first exported, and whether the course has had others since. */
+  readonly rubric?: readonly PartWorth[];
+  readonly isRubricKept?: boolean;
   /** The IDs of the parts that belong to the chapter's other installments. The optional parts belong to the last. */
   readonly otherParts?: readonly string[];
   /** Those of them that were due earlier. */
@@ -69,14 +73,18 @@ export interface AssignmentMark extends MarkOverrides {
  * The state of a student's work on a column, before any override or excusal. Those also end a hold.
  *
  * - `graded`: a submission counts.
- * - `missing`: a download from after the student's deadline has no work on it. This earns 0.
- * - `pending`: we have no work on it, and no such download. There is no mark.
- * - `held`: a doubt would change the mark (see holds.ts). There is no mark, which is not the same as 0.
+ * - `missing`: the platform or the instructor has stated that there was no work on it by the deadline. This earns 0.
+ * - `pending`: we have no work on it, and no such statement. There is no mark.
+ * - `held`: a doubt would change the mark (see holds.ts), or it would fall unasked (see falls.ts). There is no mark, which is not the same as 0.
  */
 export type MarkStatus = "graded" | "missing" | "pending" | "held";
 
 /** The reason why a mark is held. Only the instructor may see its text, which can quote any download. */
-export type MarkHold = Pick<Doubt, "name" | "cause" | "step">;
+export interface MarkHold extends Pick<Doubt, "name" | "cause" | "acceptIf" | "step" | "otherwise"> {
+  /** Whether it is held only until its work has been graded, or because it would fall (see falls.ts). */
+  readonly isWaiting?: boolean;
+  readonly isFall?: boolean;
+}
 
 /** One student's mark for one column. Points are on the gradebook's scale, rounded to hundredths. */
 export interface ColumnMark extends ClassClock, MarkOverrides, UploadRemarks {
@@ -94,6 +102,8 @@ export interface ColumnMark extends ClassClock, MarkOverrides, UploadRemarks {
   /** The deadline that applies to this student, including any extension. */
   readonly due: string | undefined;
   readonly extension: DeadlineExtension | undefined;
+  /** Whether their deadline is still ahead, or a platform has shown that it was. */
+  readonly hasTimeLeft?: boolean | undefined;
   /** Whether the column doesn't count for this student, who then has no points, but still gets feedback. */
   readonly isExcused?: boolean;
   /** The number of submissions that don't count, because they came after the last attempt. */
@@ -123,8 +133,7 @@ export interface LateDayAccount {
 }
 
 /** A graded submission of one chapter, with the policy applied. */
-export interface MarkedSubmission
-  extends Pick<Submission, "id" | "origin" | "submittedAt" | "takenAt" | "receivedAt"> {
+export interface MarkedSubmission extends Pick<Submission, "id" | "origin" | "submittedAt" | "receivedAt"> {
   /** Where the submission came from, such as the name of an archive or a commit. */
   readonly source: string;
   /** The submission's folder in the store. Its subfolder `files` holds the code. */

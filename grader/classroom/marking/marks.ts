@@ -4,7 +4,7 @@
  * The unit is the *assignment*: all the columns that are due at one deadline (assignments.ts). A *column* is a chapter, or
  * one installment of a chapter (../settings/columns.ts). A student hands in one upload for an assignment, which ../work splits into
  * a *submission* for each chapter. They may upload again, and every submission is kept.
- * Marking has four stages, each with a file and a type for its result:
+ * Marking has five stages, each with a file and a type for its result:
  *
  * 1. eligible-work.ts decides which submissions are eligible, and how many days late each is.
  *    Work that is later than `maxDays` is still eligible, so that the feedback can show it,
@@ -13,6 +13,7 @@
  * 3. counted-work.ts decides which one counts for each column, and adds the columns up to the assignment's mark. Excusals
  *    and overrides act here. The result is `CountedAssignment`.
  * 4. holds.ts repeats all that under each doubt, and withholds the marks that move.
+ * 5. falls.ts withholds any other mark that is lower than it was exported, unless the instructor asked for that.
  *
  * For example, late work loses 10% of what it earned for each day, and Ada has an extension of two days. She hands in work worth
  * 60 points on time, and work worth 90 three days after the class's deadline. Both are eligible, 0 and 1 day late. They earn 60
@@ -32,7 +33,8 @@ import type { ColumnWork } from "../work/column-work.ts";
 import { type CountedAssignment, countAssignment, weighAssignment } from "./counted-work.ts";
 import { scoreWork } from "./earned-points.ts";
 import { type EligibleWork, type MarkSource, selectEligibleWork } from "./eligible-work.ts";
-import { applyHolds, findHolds, separateUngraded } from "./holds.ts";
+import { findFall } from "./falls.ts";
+import { applyHolds, doubtResults, findHolds, separateUngraded } from "./holds.ts";
 import { allocateLateDays } from "./late-days.ts";
 import type { GradebookAssignment, LateDayAccount } from "./mark-types.ts";
 
@@ -66,6 +68,7 @@ export function computeMarks(
   now: Date,
 ): StudentMarks[] {
   const settled = new Set(log.migration?.settled);
+  const exported = new Map(log.exported?.students.map(({ student, marks }) => [student.login, marks]));
   return roster.students.map((student) => {
     const collected = [...classWork].flatMap(
       ([column, all]) =>
@@ -86,13 +89,19 @@ export function computeMarks(
     const { assignments: counted, lateDays } = markWorks(works);
     const doubts = separated
       .flatMap((one) => one.doubts)
+      .concat(counted.flatMap(doubtResults).filter(({ name = "" }) => !policy.setAside?.includes(name)))
       .filter(
         ({ column, name, login = student.login }) =>
           login === student.login && !settled.has(toSettledKey(column, student, name)),
       );
     const reading = { works, counted, mark: (other: readonly ColumnWork[]) => markWorks(other).assignments };
     const { holds, ungraded } = findHolds(store, reading, doubts, policy.late?.graceDays ?? 0);
-    const final = counted.map((one) => applyHolds(policy, one, student, holds));
+    const final = counted.map((one) => {
+      const undoubted = applyHolds(policy, one, student, holds);
+      const fall = findFall(policy, student, undoubted, exported.get(student.login)?.[one.assignment.slug]);
+      const falls = new Map(fall && one.columns.map(({ mark }) => [mark.column, [fall]]));
+      return applyHolds(policy, undoubted, student, falls);
+    });
     return { student, assignments: final, lateDays, ungraded };
   });
 }
@@ -131,8 +140,12 @@ function markStudent(
   const assignments: CountedAssignment[] = [];
   const spent: LateDayAccount["spent"][number][] = [];
   for (const [deadline, days] of daysByDeadline.entries()) {
-    const chosen = optionsByDeadline[deadline]?.[days] ?? [];
-    assignments.push(...chosen);
+    const options = optionsByDeadline[deadline] ?? [];
+    const chosen = options[days] ?? [];
+    for (const [index, counted] of chosen.entries()) {
+      const pointsByDays = options.map((option) => option[index]?.mark.points);
+      assignments.push({ ...counted, freeDays: { used: days, pointsByDays } });
+    }
     const columns = chosen.flatMap((counted) => counted.columns).map(({ mark }) => mark.column);
     if (days > 0) spent.push({ columns: columns.sort(), days });
   }

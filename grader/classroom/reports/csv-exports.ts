@@ -168,11 +168,13 @@ function suggestCollecting({ columns }: GradebookAssignment): string {
   return keys.length > 0 ? ` Grade its export with --chapters="${keys.join(",")}" too.` : "";
 }
 
-function explainNoMark({ due }: ColumnMark): string {
-  return due === undefined
-    ? 'They have handed in nothing. Give the chapter a "due" date in class.json, after which missing work earns 0.'
-    : "No download from after their deadline covers them. Once it has passed, grade a new one, " +
-        "or say with --taken when the last one was still complete.";
+function explainNoMark({ due, hasTimeLeft }: ColumnMark): string {
+  if (due === undefined)
+    return 'They have handed in nothing. Give the chapter a "due" date in class.json, after which missing work earns 0.';
+  return hasTimeLeft
+    ? "They are pending, because they still had time. Once it is up, grade a new download, with the platform's table or with --taken."
+    : "They are pending, because nothing states that their work is missing. For a 0, grade a download from after their deadline, " +
+        "and say when it was made: add --taken=TIME to its command, or --taken=now if nothing has been handed in since.";
 }
 
 const hasRow = (cell: ExportedCell) => isMarked(cell) || cell.isHeld;
@@ -195,13 +197,16 @@ export function toPlatformFiles(gradebook: Gradebook): Map<string, string> {
   return files;
 }
 
-/** Says who has no row in which of those files, and why. Each sentence names at most `maxNames` students. */
+/** Says who has no row in which of those files, and why. The assignments come last, and only they may name over `maxNames` students. */
 export function explainOmittedRows(gradebook: Gradebook, maxNames = Infinity): string[] {
-  const formatNames = (rows: readonly GradebookRow[]) => {
-    const rest = rows.length > maxNames ? [`${rows.length - maxNames} more`] : [];
-    return joinWords([...rows.slice(0, maxNames).map(({ student }) => student.login), ...rest]);
+  const formatNames = (rows: readonly GradebookRow[], max = Infinity) => {
+    const rest = rows.length > max ? [`${rows.length - max} more`] : [];
+    return joinWords([...rows.slice(0, max).map(({ student }) => student.login), ...rest]);
   };
-  const omissions = listExportedColumns(gradebook).flatMap((column) => {
+  const columns = listExportedColumns(gradebook).sort(
+    (a, b) => Number(!b.assignment) - Number(!a.assignment),
+  );
+  const omissions = columns.flatMap((column) => {
     const { file, assignment } = column;
     const omitted = column.cells.filter((cell) => !hasRow(cell)).map(({ row }) => row);
     return [...Map.groupBy(omitted, (row) => explainOmission(column, row))].map(([reason, rows]) => {
@@ -213,7 +218,7 @@ export function explainOmittedRows(gradebook: Gradebook, maxNames = Infinity): s
         stale.length > 0
           ? ` If you imported an earlier mark for ${formatNames(stale)}, the platform still shows it.`
           : "";
-      return `${file}.csv leaves out ${formatNames(rows)}. ${reason}${warning}`;
+      return `${file}.csv leaves out ${formatNames(rows, assignment ? Infinity : maxNames)}. ${reason}${warning}`;
     });
   });
   return [...explainMissingFiles(gradebook), ...omissions];

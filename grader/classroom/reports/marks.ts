@@ -169,7 +169,7 @@ export function explainMark(mark: ColumnMark): string[] {
       const late = other.daysLate > 0 ? ` after a late penalty of ${other.penaltyPercent}%` : "";
       sentences.push(
         `We also graded ${describeSubmission(other, mark)}, which earns ${other.points}${late}. The best one counts.`,
-        ...(Date.parse(other.takenAt) > Date.parse(submission.takenAt) ? (other.origin.ignored ?? []) : []),
+        ...(getTimeMs(other) > getTimeMs(submission) ? (other.origin.ignored ?? []) : []),
       );
     }
   } else if (mark.status !== "held")
@@ -236,9 +236,14 @@ function explainEarlierParts({ report, earlierReports = [] }: MarkedSubmission):
   ];
 }
 
+const getTimeMs = ({ submittedAt, receivedAt }: MarkedSubmission) => Date.parse(submittedAt ?? receivedAt);
+
 /** Two submissions may have the same name, so this adds a time. */
-function describeSubmission({ source, submittedAt, takenAt }: MarkedSubmission, clock: ClassClock): string {
-  return `${source}, ${submittedAt ? "submitted" : "collected"} on ${formatTime(submittedAt ?? takenAt, clock)}`;
+function describeSubmission(
+  { source, submittedAt, receivedAt }: MarkedSubmission,
+  clock: ClassClock,
+): string {
+  return `${source}, ${submittedAt ? "submitted" : "collected"} on ${formatTime(submittedAt ?? receivedAt, clock)}`;
 }
 
 /** Formats a mark as "40 of 50", or says why there is none. */

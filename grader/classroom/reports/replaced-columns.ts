@@ -17,10 +17,11 @@ export const replacedColumnsFile = "columns-to-remove.txt";
 export function recordReplacedColumns(
   out: OutputFolder,
   reports: string,
-  { assignments }: Gradebook,
+  { assignments, folder }: Gradebook,
 ): string[] {
   const listed = out.keep(replacedColumnsFile)?.toString().match(/.+/g) ?? [];
-  const titles = [...new Set([...listed, ...readExportedTitles(join(reports, "canvas"))])]
+  const recorded = Object.values(folder.log.exported?.columns ?? {}).flatMap((column) => column?.title ?? []);
+  const titles = [...new Set([...listed, ...recorded, ...readExportedTitles(join(reports, "canvas"))])]
     .filter((title) => !assignments.some((assignment) => assignment.title === title))
     .sort();
   if (titles.length > 0) out.write(replacedColumnsFile, `${titles.join("\n")}\n`);

@@ -63,7 +63,6 @@ export function sampleSubmission(
     path: "store/submission",
     origin: { platform: "folder", entries: [] },
     submittedAt: "2027-02-01T12:00:00Z",
-    takenAt: "2027-02-02T12:00:00Z",
     receivedAt: "2027-02-02T12:00:00Z",
     graceDays: 0,
     extraPoints: undefined,

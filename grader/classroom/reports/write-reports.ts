@@ -36,7 +36,7 @@ export interface WrittenReports {
 
 /**
  * Brings the class's reports folder up to date with the gradebook. The README lists the files. It leaves unchanged files
- * alone, and doesn't touch the similarity report or the exams.
+ * alone, and doesn't touch the similarity report.
  */
 export function writeReports(gradebook: Gradebook): WrittenReports {
   const path = join(gradebook.folder.path, classFiles.reports);

@@ -1,14 +1,14 @@
 /* The files of a class folder. ../work/class-folder.ts reads them. */
 
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { listChapters } from "#engine/course/chapters.ts";
 import { partNumbering } from "#engine/course/releases/part-numbering.ts";
 import { displayPath } from "#support/files.ts";
 import { lockFolder } from "#support/folder-lock.ts";
 import { createFullDiskError, isFullDisk } from "#support/full-disk.ts";
-import { removePath } from "#support/move-file.ts";
+import { moveFile, removePath } from "#support/move-file.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { isTimeZone } from "../tables/class-time.ts";
 import type { AssignedWork } from "./policy.ts";
@@ -23,8 +23,11 @@ export const classFiles = {
   secret: "secret.txt",
   /** The durable store of submitted files, results and the history of marks. */
   store: "gradebook",
-  /** Generated pages and exports. Only the exams and interviews may be impossible to reproduce. */
+  /** Generated pages and exports, all of which can be generated again. */
   reports: "reports",
+  /** What was printed, with its keys. A later release may not be able to reproduce it. */
+  exams: "exams",
+  interviews: "interviews",
 } as const;
 
 /** The `--class` flag that every class command takes. */
@@ -100,6 +103,20 @@ export function initClassFolder(
     }
   }
   return missing.map(([name]) => name);
+}
+
+/** Moves the exams and interviews out of the reports, where release 2.4 and earlier ones kept them. It overwrites nothing. */
+export function movePrintedWork(path: string): void {
+  for (const name of [classFiles.exams, classFiles.interviews]) {
+    const old = join(path, classFiles.reports, name);
+    for (const entry of existsSync(old) ? readdirSync(old) : []) {
+      let target = join(path, name, entry);
+      while (existsSync(target)) target += "-old";
+      mkdirSync(join(path, name), { recursive: true });
+      moveFile(join(old, entry), target);
+    }
+    removePath(old);
+  }
 }
 
 /**

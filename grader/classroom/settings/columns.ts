@@ -4,7 +4,7 @@
  * submissions and results, and are otherwise marked like separate chapters. A column is named by a slug with its key,
  * such as "11-paxos" or "12a-raft".
  */
-import { listSubmitters, type Roster } from "./roster.ts";
+import { getTeam, type Roster } from "./roster.ts";
 
 /** The part of class.json that names the columns. */
 interface ColumnSource {
@@ -32,6 +32,11 @@ export function listChapterColumns(policy: ColumnSource, slugs: readonly string[
   return slugs.flatMap((slug) => listColumnKeys(policy, slug).map((key) => key + slug.slice(2)));
 }
 
+/** Returns a text that is the same for two columns exactly if they have the same teams. */
+export function describeTeams({ students }: Roster, column: string): string {
+  return JSON.stringify(students.map((student) => getTeam(student, column)));
+}
+
 /** The settings that decide which columns belong together. */
 export interface AssignmentSource {
   readonly policy: { readonly chapters: { readonly [key: string]: { readonly due?: string } } };
@@ -45,7 +50,7 @@ export interface AssignmentSource {
 export function listAssignmentKeys({ policy, roster }: AssignmentSource): string[][] {
   const groups = Map.groupBy(Object.keys(policy.chapters).sort(), (key) => {
     const due = policy.chapters[key]?.due;
-    return due === undefined ? key : JSON.stringify([Date.parse(due), listSubmitters(roster, key)]);
+    return due === undefined ? key : `${Date.parse(due)} ${describeTeams(roster, key)}`;
   });
   return [...groups.values()];
 }

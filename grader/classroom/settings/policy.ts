@@ -48,6 +48,13 @@ export interface ColumnPolicy {
   /** The ID of a stretch part that this class treats as required. */
   readonly requiredStretch?: string;
   readonly solutions?: string;
+  /** The time zone that it was marked in, if the class now has another. This isn't a field of class.json. */
+  readonly timeZone?: string | undefined;
+}
+
+/** Returns the time zone of a column's deadlines and days. */
+export function getTimeZone({ chapters, timeZone }: GradingPolicy, column: string): string | undefined {
+  return chapters[getColumnKey(column)]?.timeZone ?? timeZone;
 }
 
 /** An entry of `components`. */
@@ -107,6 +114,10 @@ export interface ExtensionRule extends Recipients {
   readonly due?: string;
   readonly days?: number;
   readonly reason?: string;
+  /** This is set if a platform states it, instead of class.json. */
+  readonly isFromPlatform?: boolean;
+  /** This is set if class.json has no `chapter` for it, and one was filled in. */
+  readonly isForAllChapters?: boolean;
 }
 
 /** The later deadline that a rule gives for one column. */
@@ -176,7 +187,7 @@ function findLongest(
   const key = getColumnKey(column);
   const classDue = policy.chapters[key]?.due;
   if (classDue === undefined) return undefined;
-  const clock = { timeZone: policy.timeZone, due: classDue };
+  const clock = { timeZone: getTimeZone(policy, key), due: classDue };
   const postpone = (days: number) => toLocalTime(addDays(Date.parse(classDue), days, clock), clock);
   return rules
     .filter((rule) => listNames(rule.chapter ?? key).includes(key))
@@ -185,18 +196,24 @@ function findLongest(
     .sort((a, b) => getDeadlineEndMs(b.due) - getDeadlineEndMs(a.due))[0];
 }
 
-/** Returns the longest extension for a submitter or any of its members. `column` is a slug or a key. */
+/** Lists the rules that extend a column for a submitter or any of its members. `column` is a slug or a key. */
+export function listExtensions(policy: GradingPolicy, submitter: Submitter, column: string): ExtensionRule[] {
+  const key = getColumnKey(column);
+  return (policy.extensions ?? []).filter(
+    ({ for: names, section, chapter = key }) =>
+      listNames(chapter).includes(key) &&
+      (listNames(names).some((name) => name === everyone || answersTo(submitter, name)) ||
+        (section !== undefined && submitter.members.some((student) => isInSection(student, section, key)))),
+  );
+}
+
+/** Returns the longest of a submitter's extensions for a column. */
 export function findExtension(
   policy: GradingPolicy,
   submitter: Submitter,
   column: string,
 ): DeadlineExtension | undefined {
-  const rules = (policy.extensions ?? []).filter(
-    ({ for: names, section }) =>
-      listNames(names).some((name) => name === everyone || answersTo(submitter, name)) ||
-      (section !== undefined && submitter.members.some((student) => isInSection(student, section))),
-  );
-  return findLongest(policy, rules, column);
+  return findLongest(policy, listExtensions(policy, submitter, column), column);
 }
 
 /** Returns a submitter's deadline for a column, including extensions, or undefined if the column has none. */
@@ -216,12 +233,13 @@ export function findOverrides(
   student: Student | undefined,
   { chapter, assignment }: Pick<MarkOverride, "chapter" | "assignment">,
 ): MarkOverrides {
+  const key = chapter ?? assignment?.split("+")[0];
   const getRank = ({ for: names, section }: Recipients) => {
     const isNamed = (name: string) => listNames(names).some((other) => isSameName(other, name));
     const members = student ? [student] : submitter.members;
     return [
       isNamed(everyone),
-      section !== undefined && members.every((member) => isInSection(member, section)),
+      section !== undefined && members.every((member) => isInSection(member, section, key)),
       isNamed(submitter.name),
       student !== undefined && isNamed(student.login),
     ].lastIndexOf(true);
@@ -264,19 +282,26 @@ export function getLatePenalty({ late }: GradingPolicy, daysLate: number, offere
  * The installments of a chapter close together, since they have one solution.
  */
 export function getClosingTimeMs(policy: GradingPolicy, chapter: string): number {
-  const deadlines = listColumnKeys(policy, chapter).map(
-    (key) => findLongest(policy, policy.extensions ?? [], key)?.due ?? policy.chapters[key]?.due,
+  const closingTimesMs = listColumnKeys(policy, chapter).map((key) =>
+    addLateWindow(
+      policy,
+      findLongest(policy, policy.extensions ?? [], key)?.due ?? policy.chapters[key]?.due,
+      key,
+    ),
   );
-  return Math.max(...deadlines.map((due) => addLateWindow(policy, due)));
+  return Math.max(...closingTimesMs);
 }
 
 /** Returns the last time at which work for a deadline can earn points, for a student with a full budget. */
-export function addLateWindow({ late, timeZone }: GradingPolicy, due: string | undefined): number {
+export function addLateWindow(policy: GradingPolicy, due: string | undefined, column: string): number {
+  const { late } = policy;
   if (due === undefined || late === undefined) return Infinity;
   const { percentPerDay, maxPercent = 100, maxDays = Infinity, graceDays = 0 } = late;
   const days = maxPercent < 100 ? maxDays : Math.min(maxDays, graceDays + Math.ceil(100 / percentPerDay) - 1);
   // A tiny penalty would end after the last date that JavaScript can represent.
-  return days > 1e6 ? Infinity : addDays(getDeadlineEndMs(due), days, { timeZone, due });
+  return days > 1e6
+    ? Infinity
+    : addDays(getDeadlineEndMs(due), days, { timeZone: getTimeZone(policy, column), due });
 }
 
 /** Returns true once the column's `solutions` time has passed, and no submission can earn points any more. */

@@ -36,6 +36,7 @@ interface PolicyException extends ExtensionRule {
  * Parses class.json, and checks it against the roster and the course's chapters. Local times get their offsets.
  *
  * @param path The path to show in error messages.
+ * @param timeZone The zone in which to read local times, in place of the file's own.
  * @throws UsageError that lists the mistakes.
  */
 export function parsePolicy(
@@ -43,6 +44,7 @@ export function parsePolicy(
   path: string,
   roster: Roster,
   slugs: readonly string[],
+  timeZone?: string,
 ): GradingPolicy {
   const policy = parseJson(text, path) as GradingPolicy;
   validate ??= new Ajv({
@@ -58,7 +60,7 @@ export function parsePolicy(
   const withDropped = { students: [...roster.students, ...roster.dropped], dropped: [] };
   const problems: Problem[] = isValid
     ? [
-        ...resolveTimes(policy),
+        ...resolveTimes(policy, timeZone ?? policy.timeZone),
         ...checkChapters(policy, slugs),
         ...checkInstallments(policy),
         ...checkExceptions(policy, withDropped),
@@ -121,7 +123,7 @@ function describeViolation({ instancePath, message, params, parentSchema }: Erro
 }
 
 /** Rewrites each of the policy's times in ISO 8601 with an offset, and returns what is wrong with the others. */
-function resolveTimes({ chapters, extensions = [], timeZone }: GradingPolicy): Problem[] {
+function resolveTimes({ chapters, extensions = [] }: GradingPolicy, timeZone: string | undefined): Problem[] {
   const entries: (readonly [where: string, entry: { due?: string; solutions?: string }])[] = [
     ...Object.entries(chapters).map(([key, entry]) => [`chapters.${key}`, entry] as const),
     ...extensions.map((entry, index) => [`extensions[${index}]`, entry] as const),
@@ -295,7 +297,8 @@ function* checkNames(where: string, rule: ExtensionRule, keys: string[], roster:
         : `Check the spelling in roster.csv, or write "${everyone}" for the whole class`;
     yield `${where}.for is "${name}", which is neither a login nor a team in chapter ${numbers.join(", ")}. ${advice}`;
   }
-  if (section !== undefined && !roster.students.some((student) => isInSection(student, section)))
+  const hasMembers = (key: string) => roster.students.some((one) => isInSection(one, section ?? "", key));
+  if (section !== undefined && !["", ...keys].some(hasMembers))
     yield `${where}.section is "${section}", but nobody is in that section. Check the section column of roster.csv`;
 }
 

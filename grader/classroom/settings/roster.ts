@@ -12,8 +12,20 @@ export interface Student {
   readonly sections?: readonly string[];
   /** The student's teams in chapter order. Each applies from its chapter on, and an undefined `team` means alone. */
   readonly teams?: readonly { readonly from: string; readonly team: string | undefined }[];
+  /** The group that a platform has put them in, by the chapter's number. It is their team unless they have another. */
+  readonly groups?: { readonly [chapter: string]: string } | undefined;
+  /** Where they were when each column was first exported, by its key. For that column, this replaces `sections` and `teams`. */
+  readonly places?: { readonly [key: string]: StudentPlace | undefined } | undefined;
+  /** This is set if their row has been deleted, so that we know them only from an earlier roster. */
+  readonly isDeleted?: boolean;
   /** Whether this is the account behind Canvas's Student View. It gets marks only once it has handed something in. */
   readonly isTestStudent?: true;
+}
+
+/** A student's sections and team for one column. */
+export interface StudentPlace {
+  readonly sections: readonly string[];
+  readonly team: string | undefined;
 }
 
 /** The people in a class. */
@@ -46,8 +58,18 @@ export function cacheByName(convert: (name: string) => string): (name: string) =
   return (name) => results.getOrInsertComputed(name, convert);
 }
 
-/** Returns true if the student belongs to the section, ignoring case. */
-export function isInSection({ sections = [] }: Student, section: string): boolean {
+/** Returns the place under which a student was marked in a column, which is given by its slug or key, if they have been. */
+export const findPlace = ({ places }: Student, column: string): StudentPlace | undefined =>
+  places?.[column.split("-", 1)[0] as string];
+
+/** Returns the place that roster.csv gives a student in a column. */
+export function readPlace({ sections = [], teams = [] }: Student, column: string): StudentPlace {
+  return { sections, team: teams.findLast(({ from }) => from <= column.slice(0, 2))?.team };
+}
+
+/** Returns true if the student belongs to the section, ignoring case. Without a column, it goes by roster.csv alone. */
+export function isInSection(student: Student, section: string, column = ""): boolean {
+  const { sections = [] } = findPlace(student, column) ?? student;
   return sections.some((name) => isSameName(name, section));
 }
 
@@ -55,21 +77,23 @@ export function isInSection({ sections = [] }: Student, section: string): boolea
 export const validName =
   /^(?!(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$))[\p{L}\p{N}][\p{L}\p{M}\p{N} ._@+'-]{0,79}(?<!\.)$/iu;
 
-/** Returns a student's team for a chapter, which is given by its slug or number, or undefined if they work alone. */
-export function getTeam({ teams = [] }: Student, chapter: string): string | undefined {
-  return teams.findLast(({ from }) => from <= chapter.slice(0, 2))?.team;
+/** Returns a student's team for a column, which is given by its slug or key, or undefined if they work alone. */
+export function getTeam(student: Student, column: string): string | undefined {
+  const { team } = findPlace(student, column) ?? readPlace(student, column);
+  return team ?? student.groups?.[column.slice(0, 2)];
 }
 
 /** Returns everyone who is expected to submit a chapter. Each enrolled student is a member of exactly one of them. */
-export function listSubmitters({ students }: Roster, chapter: string): Submitter[] {
+export function listSubmitters({ students, dropped }: Roster, chapter: string): Submitter[] {
   const submitters = new Map<string, Submitter>();
-  for (const student of students) {
+  // Someone who has left stays in the team that they were marked with, which may have had its deadline from them.
+  for (const student of [...students, ...dropped.filter((one) => findPlace(one, chapter))]) {
     const team = getTeam(student, chapter);
     const key = normalizeName(team ?? student.login);
     const { name = team ?? student.login, members = [] } = submitters.get(key) ?? {};
     submitters.set(key, { name, isTeam: team !== undefined, members: [...members, student] });
   }
-  return [...submitters.values()];
+  return [...submitters.values()].filter(({ members }) => !dropped.includes(members[0] as Student));
 }
 
 /** A command looks up every student several times, so each roster's submitters are indexed by chapter and by name. */

@@ -12,7 +12,8 @@ export function addDownload(
 ): DownloadLog {
   const id = hashJson(contents);
   const known = log.downloads.find((download) => download.id === id);
-  if (known && isInForce(known)) return log;
+  // Repeating `--taken` makes it the last word again.
+  if (known && isInForce(known) && known.takenMs === undefined) return log;
   const passedAt = findTimeAfter(known?.takenBackAt, now);
   return mergeDownloads(log, [{ ...contents, id, number: 0, source, receivedAt: passedAt, passedAt }]);
 }

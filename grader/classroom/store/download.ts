@@ -3,6 +3,8 @@
  * Text that comes from a submission or a platform is untrusted.
  */
 
+import type { ExportRecord } from "./export-record.ts";
+
 /** The system that an entry came from. "folder" stands for any folder or archive that is named after its owner. */
 export type SubmissionPlatform = "canvas" | "moodle" | "gradescope" | "git" | "folder";
 
@@ -19,15 +21,14 @@ export interface DownloadContents {
   /** The entries that can't be anyone's work, such as hidden files, each with the reason. */
   readonly skipped: readonly { readonly entry: string; readonly reason: string }[];
   readonly table: DownloadTable;
-  /** The time at which its files were last modified, which stands for the time at which it was taken. */
-  readonly modifiedMs: number;
-  /** The value of `--taken`. */
+  /** The value of `--taken`, and the class's time zone if it was read in that. */
   readonly takenMs?: number | undefined;
+  readonly takenZone?: string | undefined;
   /** The value of `--on-time`. */
   readonly isOnTime?: boolean | undefined;
   /** The value of `--reassign`. */
   readonly isReassigned?: boolean | undefined;
-  /** A folder is copied and edited by hand, but a zip archive is as the platform wrote it. One student's path is no class's. */
+  /** "single" is the path of one student's upload, which says nothing about the others. */
   readonly form: "zip" | "folder" | "single";
 }
 
@@ -65,29 +66,30 @@ export interface StoredUpload {
   readonly sources?: string;
   readonly works: readonly StoredWork[];
   readonly notes: readonly EntryNote[];
-  /** For a checkout: the time at which it was last fetched, that of its newest version, and whether pushes dated those. */
-  readonly checkout?: { readonly fetchedMs: number; readonly newestMs: number; readonly hasPushes: boolean };
-  readonly pinned?: PinnedUpload;
+  /** For a checkout: the time of its newest version, and whether pushes dated its versions. */
+  readonly checkout?: { readonly newestMs: number; readonly hasPushes: boolean };
+  readonly known?: KnownFacts;
 }
 
-/** What an earlier release decided about an upload, whose files it didn't keep. */
-export interface PinnedUpload {
-  /** The submitter whom it was read for, if anyone. */
+/** What is known about an upload from an earlier release, in place of what its name and its download would say. */
+export interface KnownFacts {
+  /** The submitter whom it was read for, and the only column that it concerns, unless it had no owner. */
   readonly owner: string | undefined;
-  readonly platform: SubmissionPlatform;
-  /** The only column that it concerns, unless it has no owner. */
   readonly column?: string;
-  readonly submittedAt?: string | undefined;
-  readonly isDraft?: boolean | undefined;
-  /** The deadline for which a checkout's commits were chosen. */
-  readonly due?: string | undefined;
-  /** The hash of its work, which was part of its name in `setAside`. */
+  readonly identity: { readonly platform?: SubmissionPlatform; readonly timeMs?: number | undefined };
+  readonly isOnTime: boolean;
   readonly fingerprint?: string | undefined;
+  /** Whether its files weren't kept. */
+  readonly isLost: boolean;
+  /** For a checkout, the only deadline whose commits were kept. */
+  readonly chosenFor?: string | undefined;
 }
 
 /** One version of the work on a chapter. Only a checkout has several, apart from alternatives. */
 export interface StoredWork {
   readonly chapter: string;
+  /** The ID that an earlier release gave it in the history of marks. */
+  readonly id?: string;
   /** The folder for its files and its result, relative to the chapter's. */
   readonly folder: string;
   /** The result of `hashFiles` for its text. */
@@ -122,8 +124,8 @@ export interface DownloadTable {
   readonly moodle: readonly MoodleParticipant[];
   readonly canvas: readonly CanvasSubmission[];
   readonly gradescope: readonly GradescopeRecord[];
-  /** The time at which that file was last modified. */
-  readonly modifiedMs?: number;
+  /** The class's time zone, if the file's times were read in it. */
+  readonly timeZone?: string | undefined;
 }
 
 /** The table of a download that came without one. */
@@ -137,6 +139,8 @@ export interface TimeRecord {
   readonly chapter?: string | undefined;
   readonly commit?: string | undefined;
   readonly timeMs: number;
+  /** Whether that time had an offset, so that it doesn't depend on the table's time zone. */
+  readonly hasOffset?: boolean;
 }
 
 /** A range of milliseconds, which includes only its start. */
@@ -194,16 +198,19 @@ export interface GradescopeRecord {
   readonly users: readonly { readonly name: string; readonly email: string; readonly sid: string }[];
 }
 
-/** What was presumed when a folder from release 2.3 or earlier was migrated, so that its exported numbers stayed. */
+/** What was presumed when a folder from an earlier release was migrated, so that its exported numbers stayed. */
 export interface MigrationRecord {
   /** The doubts that hold no mark, each as "COLUMN/LOGIN/NAME". */
   readonly settled: readonly string[];
   /** The deadline that each missing submitter had been given 0 for missing, by "COLUMN/SUBMITTER". */
   readonly missed: { readonly [key: string]: string };
+  /** The names of today's doubts, by the one in class.json that answered them. */
+  readonly renamed?: { readonly [formerName: string]: readonly string[] };
 }
 
 /** The contents of downloads.json. */
 export interface DownloadLog {
   readonly downloads: readonly StoredDownload[];
   readonly migration?: MigrationRecord | undefined;
+  readonly exported?: ExportRecord | undefined;
 }

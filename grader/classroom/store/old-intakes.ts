@@ -17,12 +17,12 @@ import { normalizeName } from "../settings/roster.ts";
 import {
   type DownloadTable,
   emptyTable,
-  type PinnedUpload,
   type StoredDownload,
   type StoredUpload,
   type SubmissionPlatform,
 } from "./download.ts";
 import { hashFiles, hashJson, mapFiles } from "./hash.ts";
+import type { OldUpload, PinnedUpload } from "./old-uploads.ts";
 import { listFolders, readJson, readSourceFiles } from "./store-files.ts";
 import { folderName, rowSchemas, texts, timeSchema } from "./store-format.ts";
 
@@ -101,7 +101,6 @@ export function readOldDownloads(store: string): StoredDownload[] {
       uploads: [...convertUploads(store, intake), ...convertStrays(intake)],
       skipped: [],
       table: { ...emptyTable, ...facts, gradescope } as unknown as DownloadTable,
-      modifiedMs: Date.parse(time),
       form: "folder",
     };
   });
@@ -111,7 +110,7 @@ function createUnreadable(
   reason: string,
   { entries = [], uploadHash, submittedAt }: v.Infer<ReturnType<typeof v.object<typeof traces>>>,
   pinned: Omit<PinnedUpload, "platform">,
-): StoredUpload {
+): OldUpload {
   return {
     entries,
     kind: entries.some((entry) => /\.\w{1,10}$/.test(entry)) ? "file" : "folder",
@@ -125,7 +124,7 @@ function createUnreadable(
 function* convertUploads(
   store: string,
   { uploads, rows, absent = [], columns }: OldIntake,
-): Generator<StoredUpload> {
+): Generator<OldUpload> {
   for (const { submitter: owner, receipts, uncollected = [] } of uploads) {
     const own = rows.filter(({ submitter = "" }) => normalizeName(submitter) === owner);
     const rejected = own.filter(({ outcome }) => outcome === "rejected");
@@ -161,7 +160,7 @@ function convertSubmission(
   store: string,
   folder: string,
   pinned: Omit<PinnedUpload, "platform"> & { readonly column: string },
-): StoredUpload {
+): OldUpload {
   const chapter = getChapterSlug(pinned.column);
   const details = readJson<OldSubmission>(join(store, chapter, folder, "submission.json"), submissionSchema);
   const files = mapFiles(readSourceFiles(join(store, chapter, folder)), decodeText);
@@ -190,7 +189,7 @@ function convertSubmission(
 }
 
 /** Returns the entries that weren't read for anyone, because they matched nobody or a student who had dropped the class. */
-function convertStrays({ rows }: OldIntake): StoredUpload[] {
+function convertStrays({ rows }: OldIntake): OldUpload[] {
   return rows
     .filter(({ outcome, submitter, clues }) =>
       submitter ? outcome === "ignored" && clues : outcome === "rejected",

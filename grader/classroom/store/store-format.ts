@@ -3,12 +3,13 @@
  * computed from, and let other fields pass.
  *
  * Releases 2.0 to 2.2.1 wrote version 1, which has no format.json, and 2.3 wrote version 2. old-intakes.ts reads both.
+ * Release 2.4 wrote version 3, which lacks only the record of exports.
  */
 
 import * as v from "@badrap/valita";
 
 /** The version that this release writes. */
-export const formatVersion = 3;
+export const formatVersion = 4;
 /** The schema of format.json. */
 export const formatSchema = v.object({ version: v.number() });
 
@@ -58,7 +59,6 @@ export const downloadsSchema = v.object({
       receivedAt: timeSchema,
       passedAt: timeSchema,
       takenBackAt: timeSchema.optional(),
-      modifiedMs: v.number(),
       assignments: v.array(v.array(folderName)),
       uploads: v.array(
         v.object({
@@ -76,6 +76,17 @@ export const downloadsSchema = v.object({
     }),
   ),
   migration: v.object({ settled: texts, missed: v.record(timeSchema) }).optional(),
+  exported: v
+    .object({
+      columns: v.record(v.object({ rubric: v.array(v.object({ points: v.number() })).optional() })),
+      students: v.array(
+        v.object({
+          student: v.object({ login: folderName, name: v.string() }),
+          marks: v.record(v.object({ points: v.number() })),
+        }),
+      ),
+    })
+    .optional(),
 });
 
 const report = v

@@ -3,7 +3,7 @@
  *
  *     gradebook/
  *         format.json                    the version of this format (see store-format.ts)
- *         downloads.json                 every download that was passed (see download.ts)
+ *         downloads.json                 every download (see download.ts), and the facts behind the exports (export-record.ts)
  *         sources/5f0c81d2….json.zst     the bytes of one upload's source files
  *         exports.json                   the exported numbers, and every change to them
  *         05-partitioning/
@@ -30,6 +30,7 @@ import { UsageError } from "#support/usage-error.ts";
 import type { DownloadLog, StoredWork, SubmittedFiles } from "./download.ts";
 import { hashFiles, hashJson, mapFiles } from "./hash.ts";
 import { readOldDownloads } from "./old-intakes.ts";
+import { convertOldUploads } from "./old-uploads.ts";
 import { type PartExplanations, pointsRule, type StoredResult } from "./results.ts";
 import { readJson, readSourceFiles, writeJson } from "./store-files.ts";
 import {
@@ -89,13 +90,20 @@ export class GradebookStore {
     return existsSync(this.#path) && !this.isCurrent();
   }
 
+  /** Returns whether release 2.3 or earlier wrote the store, so that the class's own files may be in Windows-1252. */
+  hasOldEncoding(): boolean {
+    return this.isOld() && this.#readVersion() < 3;
+  }
+
   /** Returns every download, including those that were taken back. */
   readLog(): DownloadLog {
-    if (!this.isCurrent()) return { downloads: readOldDownloads(this.#path) };
     const path = join(this.#path, "downloads.json");
-    const log = readJson<DownloadLog>(path, downloadsSchema);
+    const log =
+      this.#readVersion() < 3
+        ? { downloads: readOldDownloads(this.#path) }
+        : readJson<DownloadLog>(path, downloadsSchema);
     if (!log) throw new UsageError(`${displayPath(path)} is missing. Restore it from your backup.`);
-    return log;
+    return { ...log, downloads: log.downloads.map(convertOldUploads) };
   }
 
   /** Replaces the log. In an old store, it counts only once the format has been recorded too. */

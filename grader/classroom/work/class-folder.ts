@@ -9,15 +9,17 @@ import { readUnicodeFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { classFiles } from "../settings/class-files.ts";
 import { getChapterSlug, getColumnKey, isInstallment, listColumnKeys } from "../settings/columns.ts";
-import { type GradingPolicy, listScoreColumns } from "../settings/policy.ts";
+import { type GradingPolicy, getTimeZone, listScoreColumns } from "../settings/policy.ts";
 import { parsePolicy } from "../settings/read-policy.ts";
 import { parseRoster } from "../settings/read-roster.ts";
 import { type EnteredScores, parseScores } from "../settings/read-scores.ts";
 import type { Roster } from "../settings/roster.ts";
 import type { DownloadLog } from "../store/download.ts";
+import { noExports } from "../store/export-record.ts";
 import { readOldEncoding } from "../store/old-encoding.ts";
 import { GradebookStore } from "../store/store.ts";
 import { type FiledDownload, fileDownloads, listCollectedColumns } from "./filed-downloads.ts";
+import { keepPlaces, keepTimeZones, readInZone } from "./kept-facts.ts";
 import { addGroups, listGrantedExtensions } from "./platform-facts.ts";
 import { collectFacts, type PlatformFacts } from "./platform-rows.ts";
 
@@ -42,6 +44,8 @@ export interface ClassFolder {
   readonly secret: string;
   /** The slugs of the chapters in class.json, in order. */
   readonly chapters: readonly string[];
+  /** The folder with every column in today's time zone, if some were exported in another. */
+  readonly rezoned?: ClassFolder;
 }
 
 /** The options of {@link readClassFolder}. */
@@ -74,7 +78,7 @@ export function readClassFolder(
     const file = join(path, name);
     if (existsSync(file))
       return [
-        (store.isOld() ? readOldEncoding(file) : undefined) ?? readUnicodeFile(file),
+        (store.hasOldEncoding() ? readOldEncoding(file) : undefined) ?? readUnicodeFile(file),
         displayPath(file),
       ];
     const advice = existsSync(join(path, classFiles.store))
@@ -94,21 +98,40 @@ export function readClassFolder(
       `Nothing was changed, because ${displayPath(path) || "this class"} has marks from release 1.3 or earlier, ` +
         "and parts have been renumbered since. Finish its term with the release that graded it.",
     );
-  const log = newLog ?? store.readLog();
-  const downloads = fileDownloads(log);
-  const stated = collectFacts(downloads);
-  const platformFacts = new Map([...stated].filter(([column]) => slugs.includes(getChapterSlug(column))));
-  const roster = addGroups(keepsTestStudent ? listed : dropIdleTestStudent(listed, downloads), platformFacts);
-  const written = parsePolicy(...policyFile, roster, slugs);
+  const stored = newLog ?? store.readLog();
+  const { roster: kept, record } = keepPlaces(listed, stored.exported ?? noExports);
+  const log = stored.exported ? { ...stored, exported: record } : stored;
+  const filed = fileDownloads(log);
+  const collect = (downloads: readonly FiledDownload[]) =>
+    new Map([...collectFacts(downloads)].filter(([column]) => slugs.includes(getChapterSlug(column))));
+  const roster = addGroups(keepsTestStudent ? kept : dropIdleTestStudent(kept, filed), collect(filed));
+  const parse = (timeZone?: string) =>
+    addRenamedAnswers(parsePolicy(...policyFile, roster, slugs, timeZone), log);
+  const written = parse();
   assertCurrentNumbers(written, policyFile[1]);
-  assertSameSplit(listCollectedColumns(downloads), written, policyFile[1]);
-  const extensions = [...(written.extensions ?? []), ...listGrantedExtensions(roster, platformFacts)];
+  assertSameSplit(listCollectedColumns(filed), written, policyFile[1]);
   const secret = parseSecret(...read(classFiles.secret));
   const chapters = slugs.filter((slug) => listColumnKeys(written, slug).length > 0);
   const hasScores = listScoreColumns(written).length > 0 && existsSync(join(path, classFiles.scores));
   const scores = hasScores ? parseScores(...read(classFiles.scores), written, roster) : undefined;
-  const policy = { ...written, extensions };
-  return { path, root, policy, roster, scores, log, downloads, platformFacts, secret, chapters };
+  const open = (zoned: GradingPolicy): ClassFolder => {
+    const downloads = filed.map((one) => readInZone(one, getTimeZone(zoned, one.home[0] ?? "")));
+    const platformFacts = collect(downloads);
+    const extensions = [...(zoned.extensions ?? []), ...listGrantedExtensions(roster, platformFacts)];
+    const policy = { ...zoned, extensions };
+    return { path, root, policy, roster, scores, log, downloads, platformFacts, secret, chapters };
+  };
+  const zoned = keepTimeZones(written, record, parse);
+  return zoned === written ? open(written) : { ...open(zoned), rezoned: open(written) };
+}
+
+/** An answer from before a migration also stands for the names that its doubts have had since. */
+function addRenamedAnswers(policy: GradingPolicy, { migration }: DownloadLog): GradingPolicy {
+  const { accept = [], setAside = [] } = policy;
+  const expand = (name: string) => [name, ...(migration?.renamed?.[name] ?? [])];
+  return migration
+    ? { ...policy, accept: accept.flatMap(expand), setAside: setAside.flatMap(expand) }
+    : policy;
 }
 
 /** Canvas lists its test student in every course, who would otherwise get a 0 each week. */

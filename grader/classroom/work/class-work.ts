@@ -1,35 +1,29 @@
-/*
- * Derives each submitter's work on each column from the downloads, the roster and class.json. Start here to learn how.
- *
- * 1. arrivals.ts gives each upload an owner, and sightings.ts a time, which time-doubts.ts reconciles across downloads.
- * 2. upload-doubts.ts takes the submissions out of them, and doubts whatever else they hold.
- * 3. owner-doubts.ts and platform-doubts.ts add what may be the submitter's too, and what the platform says about them.
- * 4. The doubts that class.json accepts are applied, and those that it sets aside are dropped.
- */
+/* Derives each submitter's work on each column from the downloads, the roster and class.json. The README explains the steps. */
 
 import { listChapterColumns } from "../settings/columns.ts";
 import { findExtension } from "../settings/policy.ts";
 import { findSubmitter, getTeam, listSubmitters, normalizeName } from "../settings/roster.ts";
 import { countDaysLate } from "../tables/class-time.ts";
-import { type Arrival, listArrivals } from "./arrivals.ts";
 import type { ClassFolder } from "./class-folder.ts";
 import {
   addSubmissions,
   type ColumnWork,
   type Doubt,
   nameDoubt,
+  narrowName,
   offerAccepting,
   type Submission,
   type UploadRemarks,
 } from "./column-work.ts";
+import { readContents } from "./content-doubts.ts";
 import { listCollectedColumns } from "./filed-downloads.ts";
 import { createMissingCheck } from "./missing-work.ts";
 import { createOwnerDoubter } from "./owner-doubts.ts";
 import { applyWaivers, listPlatformDoubts } from "./platform-doubts.ts";
 import { listGroups } from "./platform-facts.ts";
-import { createScope, dateArrival, type Sighting, type WorkScope } from "./sightings.ts";
 import { reconcileTimes } from "./time-doubts.ts";
-import { readSightings } from "./upload-doubts.ts";
+import { createScope, type DatedUpload, dateUpload, getClassDueMs, type WorkScope } from "./upload-times.ts";
+import { listUploads, type Upload } from "./uploads.ts";
 
 /** A submitter's work on a column, with its open doubts. */
 export interface CollectedWork {
@@ -49,30 +43,61 @@ export function collectClassWork(folder: ClassFolder): ClassWork {
     const columns = listChapterColumns(folder.policy, folder.chapters).filter((column) =>
       collected.has(column),
     );
-    const arrivals = listArrivals(folder);
-    const doubtOwners = createOwnerDoubter(folder, arrivals);
-    return new Map(columns.map((column) => [column, collectColumn(folder, arrivals, column, doubtOwners)]));
+    const uploads = listUploads(folder);
+    const doubtOwners = createOwnerDoubter(folder, uploads);
+    return new Map(
+      columns.map((column) => [
+        column,
+        doubtTimeZone(folder, collectColumn(folder, uploads, column, doubtOwners)),
+      ]),
+    );
   });
+}
+
+/** A column stays in the time zone that it was exported in, but a new one is usually a correction. */
+function doubtTimeZone(
+  { policy, rezoned }: ClassFolder,
+  all: Map<string, CollectedWork>,
+): Map<string, CollectedWork> {
+  for (const [key, { work, doubts }] of all) {
+    const { column, submitter, timeZone } = work;
+    const other = rezoned && timeZone !== policy.timeZone && collectClassWork(rezoned).get(column)?.get(key);
+    if (!other) continue;
+    const name = nameDoubt(
+      submitter.name,
+      "time zone",
+      policy.timeZone,
+      getClassDueMs({ folder: rezoned }, column),
+    );
+    const doubt = {
+      name,
+      ...offerAccepting("the new zone is right for this assignment too"),
+      cause: `This assignment was marked in the time zone ${timeZone}, but class.json now has ${policy.timeZone}.`,
+      apply: () => other.work,
+    };
+    if (policy.accept?.includes(name)) all.set(key, other);
+    else if (!policy.setAside?.includes(name)) all.set(key, { work, doubts: [doubt, ...doubts] });
+  }
+  return all;
 }
 
 function collectColumn(
   folder: ClassFolder,
-  arrivals: readonly Arrival[],
+  uploads: readonly Upload[],
   column: string,
   doubtOwners: ReturnType<typeof createOwnerDoubter>,
 ): Map<string, CollectedWork> {
   const { policy, roster } = folder;
   const { accept = [], setAside = [] } = policy;
-  const byOwner = groupByOwner(folder, arrivals, column);
-  const findCheckedMs = createMissingCheck(folder, arrivals, column);
+  const byOwner = groupByOwner(folder, uploads, column);
+  const checkMissing = createMissingCheck(folder, column);
   const all = new Map<string, CollectedWork>();
   for (const submitter of listSubmitters(roster, column)) {
     const scope = createScope(folder, column, submitter);
     const own = byOwner.get(submitter.name) ?? [];
-    const dated = own.map((arrival) => dateArrival(scope, arrival));
-    const isIgnored = ({ upload, identity }: Sighting) =>
-      (upload.pinned ?? identity).isDraft && policy.drafts === "ignore";
-    const isShared = ({ owner, isOwn }: Sighting) =>
+    const dated = own.map((upload) => dateUpload(scope, upload));
+    const isIgnored = ({ identity }: DatedUpload) => identity.isDraft && policy.drafts === "ignore";
+    const isShared = ({ owner, isOwn }: DatedUpload) =>
       !isOwn &&
       owner?.members.some(
         ({ login }) => (findSubmitter(roster, login, column)?.name ?? submitter.name) !== submitter.name,
@@ -81,9 +106,9 @@ function collectColumn(
       scope,
       dated.filter((one) => !isIgnored(one) && !isShared(one)),
     );
-    const uploads = readSightings(scope, times.sightings);
+    const contents = readContents(scope, times.uploads);
     const ofUploads = [
-      ...uploads.doubts,
+      ...contents.doubts,
       ...times.doubts,
       ...dated.filter(isShared).map((one) => doubtTeamWork(scope, one)),
       ...doubtOwners(scope, own),
@@ -96,10 +121,10 @@ function collectColumn(
     ];
     const isAccepted = ({ name = "" }: Doubt) => accept.includes(name);
     const open = doubts.filter((doubt) => !isAccepted(doubt) && !setAside.includes(doubt.name ?? ""));
-    const notes = dated.filter(({ isOwn }) => isOwn).flatMap(({ upload }) => upload.notes);
+    const notes = dated.filter(({ isOwn }) => isOwn).flatMap((upload) => upload.notes);
     const ignored = notes.filter(({ isIgnored, chapter }) => isIgnored && chapter === scope.chapter);
     const remarks: UploadRemarks = {
-      uploads: dated.filter(({ home }) => home.includes(column)).map(({ upload }) => upload.entries),
+      uploads: dated.filter((upload) => isAddressedBy(scope, upload)).map(({ entries }) => entries),
       rejections: [...new Set(doubts.flatMap((doubt) => (isAccepted(doubt) ? [] : (doubt.rejection ?? []))))],
       ignored: [...new Set(ignored.map(({ text }) => text))],
       hasIgnoredDraft: dated.some((one) => one.isOwn && isIgnored(one)),
@@ -108,10 +133,11 @@ function collectColumn(
       column,
       submitter,
       due: scope.due,
+      timeZone: scope.timeZone,
       extension: findExtension(policy, submitter, column),
-      submissions: uploads.submissions,
+      submissions: contents.submissions,
       remarks,
-      checkedMs: findCheckedMs(scope, own),
+      ...checkMissing(scope, own),
     };
     const work = doubts
       .filter((doubt) => doubt.isAcceptable && isAccepted(doubt))
@@ -122,18 +148,25 @@ function collectColumn(
   return all;
 }
 
+/** Returns whether an upload has the IDs of the column's own assignment. An old download may be filed under earlier ones too. */
+function isAddressedBy(scope: WorkScope, { home, download }: Upload): boolean {
+  const isLater = (column: string) =>
+    download.isMigrated && getClassDueMs(scope, column) > getClassDueMs(scope, scope.column);
+  return home.includes(scope.column) && download.home.includes(scope.column) && !download.home.some(isLater);
+}
+
 /** An upload from a week with other teams may belong to several of this column's. */
 function groupByOwner(
   { roster }: ClassFolder,
-  arrivals: readonly Arrival[],
+  uploads: readonly Upload[],
   column: string,
-): Map<string, Arrival[]> {
-  const byOwner = new Map<string, Arrival[]>();
-  for (const arrival of arrivals.filter(({ isDropped }) => !isDropped)) {
-    const names = arrival.owner?.members.flatMap(
+): Map<string, Upload[]> {
+  const byOwner = new Map<string, Upload[]>();
+  for (const upload of uploads.filter(({ isDropped }) => !isDropped)) {
+    const names = upload.owner?.members.flatMap(
       ({ login }) => findSubmitter(roster, login, column)?.name ?? [],
     );
-    for (const name of new Set(names)) byOwner.getOrInsert(name, []).push(arrival);
+    for (const name of new Set(names)) byOwner.getOrInsert(name, []).push(upload);
   }
   return byOwner;
 }
@@ -161,15 +194,12 @@ function dropRepeats(scope: WorkScope, all: readonly Submission[]): Submission[]
   return kept;
 }
 
-function doubtTeamWork(scope: WorkScope, sighting: Sighting): Doubt {
-  const { upload, owner } = sighting;
-  const { submissions, doubts } = readSightings(scope, [sighting]);
+function doubtTeamWork(scope: WorkScope, upload: DatedUpload): Doubt {
+  const { submissions, doubts } = readContents(scope, [upload]);
   return {
-    ...offerAccepting(
-      nameDoubt(scope.submitter.name, "team's work", upload.hash),
-      `it is the work of ${scope.submitter.name}`,
-    ),
-    cause: `${upload.entries[0]} has work on this chapter too, but is from the team ${owner?.name}.`,
+    name: nameDoubt(scope.submitter.name, "team's work", upload.hash),
+    ...offerAccepting(`it is the work of ${scope.submitter.name}`),
+    cause: `${upload.entries[0]} has work on this chapter too, but is from the team ${upload.owner?.name}.`,
     apply: (work) =>
       doubts
         .filter(({ isAcceptable }) => isAcceptable)
@@ -186,7 +216,7 @@ function doubtGroups(
     const { login } = student;
     const [group, ...others] = listGroups(folder.platformFacts.get(column), student);
     return (getTeam(student, column) === group ? others : []).map((other) => ({
-      name: nameDoubt(login, "group", group, other),
+      ...narrowName(login, nameDoubt(login, "group", group, other), getClassDueMs({ folder }, column)),
       login,
       cause: `The platform's tables disagree about the group of ${login}: ${group ?? "none"} in one, and ${other ?? "none"} in another.`,
       step: "Grade the download whose table is right again, with --reassign.",

@@ -35,12 +35,11 @@ export interface Submission {
   readonly mayBeLate?: boolean;
   /** The days by which it is late, if the platform's word replaces the calculation. */
   readonly statedDaysLate?: number | undefined;
-  /** The times at which its download was taken and first received, in ISO 8601. */
-  readonly takenAt: string;
+  /** The time at which its download was first graded, in ISO 8601. */
   readonly receivedAt: string;
   /** Whether it came with another assignment or installment. */
   readonly isForOtherColumn: boolean;
-  /** The column whose attempts it uses. */
+  /** The installment or chapter whose attempts it uses. This is empty if it came with an assignment on other chapters. */
   readonly attemptsOf: string;
 }
 
@@ -65,11 +64,14 @@ export interface ColumnWork {
   readonly submitter: Submitter;
   /** The submitter's own deadline, which is that of the extension if they have one. */
   readonly due: string | undefined;
+  readonly timeZone: string | undefined;
   readonly extension: DeadlineExtension | undefined;
   readonly submissions: readonly Submission[];
   readonly remarks: UploadRemarks;
-  /** The latest time at which a download is known to have had all of their work. A 0 needs that to be after the deadline. */
+  /** The latest time at which a download is stated to have had all of their work. A 0 needs that to be after the deadline. */
   readonly checkedMs: number;
+  /** Whether a platform's table has shown that it was still waiting for their work. */
+  readonly hasTimeLeft?: boolean;
   /** The logins that the platform excuses, and whether it would take its own penalty off. Only a doubt sets these. */
   readonly excused?: readonly string[];
   readonly isDeducted?: boolean;
@@ -77,13 +79,18 @@ export interface ColumnWork {
 
 /** Another reading of the stored data. Only the instructor may see its text, which can quote any download. */
 export interface Doubt {
-  /** The name by which class.json settles it, if it can. Doubts with one name are settled together. */
+  /** The name by which class.json settles it, if it can. */
   readonly name?: string;
+  /** The name that it shared with other doubts in release 2.4, which only a migration reads. */
+  readonly formerName?: string;
   readonly cause: string;
-  /** What to do if the reading is right. */
-  readonly step: string;
-  /** Whether that is to add its name to `accept`. */
+  /** Whether `accept` applies its reading, and the words that complete "If …" in the advice to do so. */
   readonly isAcceptable?: boolean;
+  readonly acceptIf?: string;
+  /** Anything else to do if the reading is right. */
+  readonly step?: string;
+  /** What to do if it is wrong, unless that is to add its name to `setAside`. If this is empty, nothing is advised. */
+  readonly otherwise?: string | undefined;
   /** The member whom it concerns, unless it concerns the whole team. */
   readonly login?: string;
   /** The reason why an upload can't be counted, which its owner may see. */
@@ -97,13 +104,20 @@ export function nameDoubt(label: string, ...identity: readonly unknown[]): strin
   return `${plain}#${hashJson([label, ...identity]).slice(0, 6)}`;
 }
 
-/** Returns the fields of a doubt that `accept` settles. `condition` completes "If …". */
-export function offerAccepting(
-  name: string,
-  condition: string,
-): Pick<Doubt, "name" | "step" | "isAcceptable"> {
-  return { name, isAcceptable: true, step: `If ${condition}, add "${name}" to "accept" in class.json.` };
+/** Returns the names of a doubt whose former name covered others too. `identity` tells it from those. */
+export function narrowName(
+  label: string,
+  formerName: string,
+  ...identity: readonly unknown[]
+): { name: string; formerName: string } {
+  return { name: nameDoubt(label, formerName, ...identity), formerName };
 }
+
+/** Returns the fields of a doubt that `accept` settles. */
+export const offerAccepting = (acceptIf: string): Pick<Doubt, "acceptIf" | "isAcceptable"> => ({
+  acceptIf,
+  isAcceptable: true,
+});
 
 /** Returns the reading in which some more submissions count. */
 export function addSubmissions(added: readonly Submission[]): Doubt["apply"] {

@@ -62,14 +62,15 @@ function* listStrangers(facts: PlatformFacts, { roster }: ClassFolder) {
 
 function* compareWorksheet(facts: PlatformFacts, { roster, policy }: ClassFolder, submitter: Submitter) {
   if (facts.moodle.length === 0) return;
-  for (const student of submitter.members) {
+  const members = submitter.members.filter((student) => !roster.dropped.includes(student));
+  for (const student of members) {
     const [row] = findMoodleRows(facts, student)?.rows ?? [];
     if (!row) {
       yield `The worksheet lists only students, and ${student.login} isn't in it. Unless another one has them, the files ` +
         'for Moodle leave them out. Correct their email address in roster.csv, or set their status to "dropped".';
       continue;
     }
-    yield* compareGroup(facts, roster.students, submitter, student);
+    yield* compareGroup(facts, roster.students, { ...submitter, members }, student);
     if (row.status === undefined)
       yield "The worksheet has a status that we don't know, so this may be a draft. Check it in Moodle.";
     else if (row.status === "draft" && policy.drafts === undefined)

@@ -1,9 +1,14 @@
-/* Decides which of the platform's assignments each download came from, and when it was taken. */
+/* Decides which of the platform's assignments each download came from. */
 
-import { getColumnKey } from "../settings/columns.ts";
-import type { GradingPolicy } from "../settings/policy.ts";
 import { normalizeName, type Submitter } from "../settings/roster.ts";
-import { type DownloadLog, isInForce, type StoredDownload, type TimeRecord } from "../store/download.ts";
+import {
+  type DownloadLog,
+  type DownloadTable,
+  isInForce,
+  type StoredDownload,
+  type TimeRecord,
+} from "../store/download.ts";
+import { hashJson } from "../store/hash.ts";
 import { parseTime } from "../tables/read-time.ts";
 
 /** A download that is in force. */
@@ -12,15 +17,41 @@ export interface FiledDownload extends StoredDownload {
   readonly home: readonly string[];
   /** Those, and any earlier columns that were named with them and have no download of their own. */
   readonly covered: readonly string[];
+  /** The latest time at which it can have been made: that of `--taken`, or else the time at which it was first graded. */
+  readonly takenByMs: number;
 }
 
 /** Returns whether two lists of columns have one in common. */
 export const overlaps = (a: readonly string[], b: readonly string[]): boolean =>
   a.some((column) => b.includes(column));
 
-/** Returns whether two downloads are the same files, which were passed with other options. */
-export const hasSameFiles = (a: StoredDownload, b: StoredDownload): boolean =>
-  a.modifiedMs === b.modifiedMs && a.source === b.source;
+/** Returns the time of the newest submission in a table, or 0 if it has none. */
+export function findNewestMs({ moodle, canvas, records, gradescope }: DownloadTable): number {
+  const timesMs = [...moodle, ...canvas, ...records].map(({ timeMs }) => timeMs ?? 0);
+  return [...timesMs, ...gradescope.map(({ time }) => parseTime(time) ?? 0)].reduce(
+    (a, b) => Math.max(a, b),
+    0,
+  );
+}
+
+/** Returns the downloads in force, oldest first as far as that is known. Each has the last `--taken` that its files were passed with. */
+function listInForce({ downloads }: DownloadLog): (StoredDownload & { readonly takenByMs: number })[] {
+  const byFiles = Map.groupBy(downloads.filter(isInForce), ({ source, uploads }) =>
+    hashJson([source, uploads.map(({ entries, hash }) => [entries, hash])]),
+  );
+  const dated = [...byFiles.values()].flatMap((same) => {
+    const byPassing = same.toSorted((a, b) => Date.parse(a.passedAt) - Date.parse(b.passedAt));
+    const { takenMs, takenZone } = byPassing.findLast((one) => one.takenMs !== undefined) ?? {};
+    return same.map((download) => {
+      const takenByMs = Math.min(takenMs ?? Infinity, Date.parse(download.receivedAt));
+      const orderMs = takenMs ?? (findNewestMs(download.table) || takenByMs);
+      return { orderMs, download: { ...download, takenMs, takenZone, takenByMs } };
+    });
+  });
+  return dated
+    .sort((a, b) => a.orderMs - b.orderMs || a.download.number - b.download.number)
+    .map(({ download }) => download);
+}
 
 /** Returns what a download has that only another one of the same assignment would have too. */
 function listTraits({ table, uploads }: StoredDownload): Set<string> {
@@ -31,14 +62,9 @@ function listTraits({ table, uploads }: StoredDownload): Set<string> {
   ]);
 }
 
-/**
- * Returns the downloads in force, in an order that doesn't depend on when they were passed. One that was named for several deadlines
- * belongs to the latest, unless it was also named for only one of them.
- */
-export function fileDownloads({ downloads: all }: DownloadLog): FiledDownload[] {
-  const downloads = all
-    .filter(isInForce)
-    .sort((a, b) => a.modifiedMs - b.modifiedMs || (a.id < b.id ? -1 : 1));
+/** Files the downloads in force. One that was named for several deadlines belongs to the latest, unless it was also named for only one. */
+export function fileDownloads(log: DownloadLog): FiledDownload[] {
+  const downloads = listInForce(log);
   const traits = new Map(downloads.map((download) => [download, listTraits(download)]));
   const filed = downloads.map((download) => {
     const { assignments, columnCount, isMigrated } = download;
@@ -82,42 +108,4 @@ export function listRecords(
 /** Lists the columns that any download was named for. They are the ones that have marks. */
 export function listCollectedColumns(downloads: readonly StoredDownload[]): Set<string> {
   return new Set(downloads.flatMap(({ assignments }) => assignments.flat()));
-}
-
-/**
- * Returns the time at which a download was taken. That is when its files were last modified, unless its table shows otherwise, or the
- * instructor says so, in which case their last word counts. Passing the same files again later doesn't make them newer.
- */
-export function findTakenMs(
-  download: FiledDownload,
-  all: readonly FiledDownload[],
-  policy: GradingPolicy,
-): number {
-  const { table, modifiedMs, home } = download;
-  const same = all.filter((other) => hasSameFiles(other, download));
-  const stated = same
-    .filter(({ takenMs }) => takenMs !== undefined)
-    .sort((a, b) => Date.parse(b.passedAt) - Date.parse(a.passedAt));
-  if (stated[0]?.takenMs !== undefined) return stated[0].takenMs;
-  const classDue = policy.chapters[getColumnKey(home[0] ?? "")]?.due;
-  // Moodle calls missing work overdue only if it has been given due dates.
-  const hasDueDates = all.some((other) => other.table.moodle.some(({ overdue }) => overdue));
-  const spans = [
-    ...table.moodle.flatMap(({ status, overdue, extension: due = classDue }) => {
-      if (due && overdue)
-        return { minMs: Date.parse(due) + overdue.minMs, maxMs: Date.parse(due) + overdue.maxMs };
-      return due && hasDueDates && status === "none" ? { minMs: 0, maxMs: Date.parse(due) } : [];
-    }),
-    ...table.canvas.flatMap(({ overdueMs, due }) =>
-      overdueMs !== undefined && due
-        ? { minMs: overdueMs && Date.parse(due) + overdueMs, maxMs: Date.parse(due) + overdueMs }
-        : [],
-    ),
-  ];
-  const submitted = [...table.moodle, ...table.canvas, ...table.records].map(({ timeMs }) => timeMs ?? 0);
-  const newestMs = Math.max(0, ...submitted, ...table.gradescope.map(({ time }) => parseTime(time) ?? 0));
-  // A worksheet doesn't say who has a later due date of their own, so the row that is the most overdue is the one to go by.
-  const [{ minMs = 0, maxMs = Infinity } = {}] = spans.sort((a, b) => b.minMs - a.minMs || a.maxMs - b.maxMs);
-  const receivedMs = Math.min(...same.map(({ receivedAt }) => Date.parse(receivedAt)));
-  return Math.min(receivedMs, Math.max(newestMs, minMs, Math.min(modifiedMs, maxMs)));
 }

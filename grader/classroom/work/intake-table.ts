@@ -7,21 +7,21 @@ import { getChapterSlug, getColumnKey, listChapterColumns } from "../settings/co
 import { normalizeName, type Submitter } from "../settings/roster.ts";
 import type { StoredWork } from "../store/download.ts";
 import { countDaysLate, toLocalTime } from "../tables/class-time.ts";
-import { type Arrival, listArrivals } from "./arrivals.ts";
 import type { ClassFolder } from "./class-folder.ts";
 import { collectClassWork } from "./class-work.ts";
 import { formatInstant } from "./column-work.ts";
+import { explainRejection } from "./content-doubts.ts";
 import type { FiledDownload } from "./filed-downloads.ts";
 import { listStrays } from "./owner-doubts.ts";
 import {
   createScope,
-  dateArrival,
+  type DatedUpload,
+  dateUpload,
   listAlternatives,
-  type Sighting,
   selectVersions,
   type WorkScope,
-} from "./sightings.ts";
-import { explainRejection } from "./upload-doubts.ts";
+} from "./upload-times.ts";
+import { listUploads, type Upload } from "./uploads.ts";
 
 const outcomes = ["taken", "merged", "ignored", "rejected", "missing", "mismatch"] as const;
 
@@ -48,8 +48,8 @@ export function listDownloadRows(folder: ClassFolder, download: FiledDownload): 
       if (work.submissions.length + rejections.length === 0 && (download.form !== "single" || uploads[0]))
         missing.getOrInsert(work.submitter.name, []).push(getColumnKey(column));
     }
-  const rows = listArrivals(folder).flatMap((one) =>
-    one.download === download ? describeArrival(folder, one) : [],
+  const rows = listUploads(folder).flatMap((one) =>
+    one.download === download ? describeUpload(folder, one) : [],
   );
   for (const { outcome, submitter = "" } of rows) if (outcome === "rejected") missing.delete(submitter);
   for (const { entry, reason } of download.skipped)
@@ -63,15 +63,14 @@ export function listDownloadRows(folder: ClassFolder, download: FiledDownload): 
 
 /** Returns the rows of each submitter's latest upload for a column, and those of the entries without an owner. */
 export function listColumnRows(folder: ClassFolder, column: string): IntakeRow[] {
-  const own = listArrivals(folder).filter(
-    ({ download, upload }) =>
-      download.covered.includes(column) && (upload.pinned?.column ?? column) === column,
+  const own = listUploads(folder).filter(
+    ({ download, covered }) => download.covered.includes(column) && covered.includes(column),
   );
-  const byOwner = Map.groupBy(own, ({ owner, upload }) => normalizeName(owner?.name ?? `/${upload.entries}`));
+  const byOwner = Map.groupBy(own, ({ owner, entries }) => normalizeName(owner?.name ?? `/${entries}`));
   return [...byOwner.values()].flatMap((all) =>
     all
       .filter(({ download }) => download === all.at(-1)?.download)
-      .flatMap((one) => describeArrival(folder, one)),
+      .flatMap((one) => describeUpload(folder, one)),
   );
 }
 
@@ -80,10 +79,10 @@ function cleanRow(row: IntakeRow): IntakeRow {
   return { ...row, entry: toPrintable(row.entry), details };
 }
 
-function describeArrival(folder: ClassFolder, arrival: Arrival): IntakeRow[] {
-  const { upload, owner, isDropped, identity } = arrival;
+function describeUpload(folder: ClassFolder, upload: Upload): IntakeRow[] {
+  const { owner, isDropped, identity } = upload;
   if (!owner || isDropped) {
-    const outcome = listStrays([arrival]).length > 0 ? "rejected" : "ignored";
+    const outcome = listStrays([upload]).length > 0 ? "rejected" : "ignored";
     const details = [owner ? "The student has dropped the class." : (identity.problem ?? "")];
     return upload.entries.map((entry) => cleanRow({ outcome, entry, submitter: owner?.name, details }));
   }
@@ -91,10 +90,10 @@ function describeArrival(folder: ClassFolder, arrival: Arrival): IntakeRow[] {
     .filter((column) => upload.works.some(({ chapter }) => chapter === getChapterSlug(column)))
     .filter(
       (column) =>
-        arrival.home.includes(column) || !arrival.home.map(getChapterSlug).includes(getChapterSlug(column)),
+        upload.home.includes(column) || !upload.home.map(getChapterSlug).includes(getChapterSlug(column)),
     )
-    .flatMap((column) => describeWorks(folder, column, owner, arrival));
-  const rejection = explainRejection(folder, upload);
+    .flatMap((column) => describeWorks(folder, column, owner, upload));
+  const rejection = explainRejection(upload);
   const isTaken = (index: number) => works.some((work) => work.isTaken && work.entries.includes(index));
   const taken = upload.entries.filter((_, index) => isTaken(index)).length > 1 ? "merged" : "taken";
   return upload.entries.map((entry, index) => {
@@ -103,18 +102,20 @@ function describeArrival(folder: ClassFolder, arrival: Arrival): IntakeRow[] {
     const isEmpty = rejection !== undefined && !upload.notes.some(({ isFailure }) => isFailure);
     const isRejected =
       isEmpty || notes.some(({ isFailure }) => isFailure) || own.some((work) => work.isRejected);
-    const details = isEmpty ? [rejection] : [...own, ...notes].map(({ text }) => text);
+    const details = isEmpty
+      ? [rejection, ...own.filter((work) => work.isTaken).map(({ text }) => text)]
+      : [...own, ...notes].map(({ text }) => text);
     const outcome = isRejected ? "rejected" : isTaken(index) ? taken : "ignored";
     return cleanRow({ outcome, entry, submitter: owner.name, details });
   });
 }
 
-function describeWorks(folder: ClassFolder, column: string, submitter: Submitter, arrival: Arrival) {
+function describeWorks(folder: ClassFolder, column: string, submitter: Submitter, upload: Upload) {
   const scope = createScope(folder, column, submitter);
-  const sighting = dateArrival(scope, arrival);
-  return [...selectVersions(scope, sighting), ...listAlternatives(scope, arrival).slice(0, 3)].map((work) => {
+  const dated = dateUpload(scope, upload);
+  return [...selectVersions(scope, dated), ...listAlternatives(scope, upload).slice(0, 3)].map((work) => {
     const { names, problem, commit, entries, alternative } = work;
-    const time = describeTime(scope, sighting, work);
+    const time = describeTime(scope, dated, work);
     const isWork = names.length > 0 && !alternative;
     const contents = isWork
       ? `${formatNames(names)}; ${time ?? "its time is unknown"}.`
@@ -125,13 +126,14 @@ function describeWorks(folder: ClassFolder, column: string, submitter: Submitter
       entries,
       text: `Chapter ${getColumnKey(column)}${commit ? ` at ${commit.slice(0, 7)}` : ""}: ${text}`,
       isTaken: isWork && time !== undefined,
-      isRejected: problem !== undefined || (isWork && time === undefined && sighting.isOwn),
+      isRejected: problem !== undefined || (isWork && time === undefined && dated.isOwn),
     };
   });
 }
 
-function describeTime(clock: WorkScope, sighting: Sighting, work: StoredWork): string | undefined {
-  const { platform, upload, identity, isFromRecord, punctuality, timeMs = work.timeMs } = sighting;
+function describeTime(clock: WorkScope, upload: DatedUpload, work: StoredWork): string | undefined {
+  const { identity, isFromRecord, punctuality, timeMs = work.timeMs } = upload;
+  const { platform } = identity;
   if (timeMs === undefined) return punctuality;
   const ofCheckout = upload.checkout?.hasPushes ? "by push time" : "by commit date";
   const ofPlatform =

@@ -1,75 +1,73 @@
-/* Work is missing only if a download from after its deadline would have had it. */
+/* A 0 for missing work needs a statement: the platform's own table, or the instructor's `--taken`. The README has the rules. */
 
+import { getColumnKey } from "../settings/columns.ts";
 import { normalizeName } from "../settings/roster.ts";
 import { getDeadlineEndMs } from "../tables/class-time.ts";
-import type { Arrival } from "./arrivals.ts";
 import type { ClassFolder } from "./class-folder.ts";
-import { type FiledDownload, findTakenMs } from "./filed-downloads.ts";
-import type { WorkScope } from "./sightings.ts";
+import type { ColumnWork } from "./column-work.ts";
+import { type FiledDownload, findNewestMs } from "./filed-downloads.ts";
+import type { WorkScope } from "./upload-times.ts";
+import type { Upload } from "./uploads.ts";
 
-/** Moodle's extensions are in its worksheet. Without that, only the instructor's own word on the times can stand in. */
-const mayHideExtensions = ({ table, isOnTime, takenMs, isMigrated }: FiledDownload) =>
-  table.moodle.length + table.records.length === 0 && !isOnTime && takenMs === undefined && !isMigrated;
+/** What a row of a platform's table says about someone's work. */
+interface RowStatement {
+  /** Whether it has been handed in, or is overdue. */
+  readonly isSettled: boolean;
+  /** Whether the platform is still waiting for it, as it does under an override that it doesn't show. */
+  readonly hasTimeLeft: boolean;
+}
 
-/** Returns a function that finds the latest time at which a download had all of a submitter's work on a column. */
+/** Returns the rows of a download's table by every name that they have, and the earliest time at which it can have been made. */
+function readTable({ policy, downloads }: ClassFolder, { table, home, receivedAt }: FiledDownload) {
+  const classDue = policy.chapters[getColumnKey(home[0] ?? "")]?.due ?? "";
+  // Moodle calls nothing late or overdue unless it has been given due dates.
+  const hasDueDates = downloads.some((one) => one.table.moodle.some((row) => row.overdue ?? row.lateness));
+  const rows = new Map<string, RowStatement>();
+  const timesMs = [findNewestMs(table)];
+  for (const { email, login, status, overdue, extension = classDue } of table.moodle) {
+    const isSettled = overdue !== undefined || status === "submitted" || status === "draft";
+    for (const name of [email, login].filter(Boolean))
+      rows.set(normalizeName(name), { isSettled, hasTimeLeft: !isSettled && hasDueDates });
+    if (overdue && extension) timesMs.push(Date.parse(extension) + overdue.minMs);
+  }
+  for (const { userId, timeMs, overdueMs, due = classDue } of table.canvas) {
+    rows.set(userId, { isSettled: Boolean(timeMs ?? overdueMs), hasTimeLeft: overdueMs === 0 });
+    if (overdueMs && due) timesMs.push(Date.parse(due) + overdueMs);
+  }
+  // A table that lists those who handed in nothing too shows whom the download was filtered to.
+  const isRoll = table.moodle.length > 0 || table.canvas.some(({ timeMs }) => timeMs === undefined);
+  return { rows, isRoll, madeMs: Math.min(Math.max(...timesMs), Date.parse(receivedAt)) };
+}
+
+/** Returns a function that finds what is stated about the work that a submitter hasn't handed in, given the uploads that they have. */
 export function createMissingCheck(
   folder: ClassFolder,
-  arrivals: readonly Arrival[],
   column: string,
-): (scope: WorkScope, own: readonly Arrival[]) => number {
-  const byDownload = Map.groupBy(arrivals, ({ download }) => download);
+): (scope: WorkScope, own: readonly Upload[]) => Pick<ColumnWork, "checkedMs" | "hasTimeLeft"> {
   const downloads = folder.downloads
-    .filter(({ covered }) => covered.includes(column))
-    .map((download) => {
-      const { table, form } = download;
-      const own = byDownload.get(download) ?? [];
-      // A platform's table lists those who handed in nothing too, so it shows whom the download was filtered to.
-      const isRoll = table.moodle.length > 0 || table.canvas.some(({ timeMs }) => timeMs === undefined);
-      const people = [
-        ...table.moodle.flatMap(({ email, login }) => [email, login]),
-        ...table.canvas.map(({ userId }) => userId),
-      ];
-      return {
-        download,
-        takenMs: findTakenMs(download, folder.downloads, folder.policy),
-        listed: isRoll ? new Set(people.filter(Boolean).map(normalizeName)) : undefined,
-        owners: new Set(
-          form === "single"
-            ? []
-            : own.flatMap(({ owner, isDropped }) => (isDropped ? [] : (owner?.name ?? []))),
-        ),
-        platforms: new Set(own.map(({ platform }) => platform)),
-      };
-    })
-    .filter(({ download, platforms }) => !(platforms.has("moodle") && mayHideExtensions(download)));
-  // Without such a table, a download that lacks someone who had handed in is only a part of the work, unless it has --taken.
-  const isWhole = ({ download, takenMs, owners, platforms }: (typeof downloads)[number]) =>
-    download.form !== "single" &&
-    downloads
-      .filter(
-        (other) =>
-          other.takenMs < takenMs && (platforms.has("folder") || !other.platforms.isDisjointFrom(platforms)),
-      )
-      .every((other) => download.takenMs !== undefined || other.owners.isSubsetOf(owners));
-  const whole = new Set(downloads.filter(isWhole));
-  return ({ submitter, column }, own) => {
-    const keys = submitter.members
-      .flatMap(({ login, email, id }) => [login, email ?? [], id ?? []].flat())
-      .map(normalizeName);
-    const checkouts = own.filter(({ upload }) => upload.checkout);
-    const hasAll = (one: (typeof downloads)[number]) =>
-      own.some(({ download }) => download === one.download) ||
-      (one.listed ? keys.some((key) => one.listed?.has(key)) : whole.has(one));
+    // An earlier release didn't keep every upload, so what its downloads lack may have been there.
+    .filter(({ covered, isMigrated }) => covered.includes(column) && !isMigrated)
+    .map((download) => ({ download, ...readTable(folder, download) }));
+  return ({ submitter }, own) => {
+    const names = submitter.members.flatMap(({ login, email = "", id = "" }) => [login, email, id]);
     const missed = folder.log.migration?.missed[`${column}/${normalizeName(submitter.name)}`];
-    return Math.max(
+    const timesMs = [
       missed === undefined ? 0 : getDeadlineEndMs(missed) + 1,
-      // A checkout has every week's work, up to the time at which it was fetched.
-      ...checkouts.map(({ upload, download, takenMs }) =>
-        download.takenMs === undefined ? Math.min(takenMs, upload.checkout?.fetchedMs ?? 0) : takenMs,
-      ),
-      ...downloads
-        .filter((one) => hasAll(one) && !checkouts.some(({ download }) => download === one.download))
-        .map(({ takenMs }) => takenMs),
-    );
+      // A checkout has every week's work.
+      ...own.map(({ checkout, download }) => (checkout && download.takenMs) ?? 0),
+    ];
+    let hasTimeLeft = false;
+    for (const { download, rows, isRoll, madeMs } of downloads) {
+      const listed = names.flatMap((name) => rows.get(normalizeName(name)) ?? []);
+      const isHome = download.home.includes(column);
+      const isWaiting = isHome && listed.some((row) => row.hasTimeLeft);
+      hasTimeLeft ||= isWaiting;
+      if (isWaiting) continue;
+      if (isHome && listed.some(({ isSettled }) => isSettled)) timesMs.push(madeMs);
+      const isIncluded = isRoll ? listed.length > 0 : download.form !== "single";
+      if (isIncluded || own.some((upload) => upload.download === download))
+        timesMs.push(download.takenMs ?? 0);
+    }
+    return { checkedMs: Math.max(...timesMs), hasTimeLeft };
   };
 }

@@ -1,27 +1,24 @@
-/* The entries that may be a submitter's work, although they don't count for them. */
+/* The uploads that may be a submitter's work, although they don't count for them. */
 
 import { canvasRecipe } from "../intake/canvas-submissions.ts";
-import { cacheByName, normalizeName, type Submitter } from "../settings/roster.ts";
-import type { StoredUpload } from "../store/download.ts";
-import { GradebookStore } from "../store/store.ts";
-import { type Arrival, describeDownload, nameEntry } from "./arrivals.ts";
+import { getColumnKey } from "../settings/columns.ts";
+import { cacheByName, findPlace, type Submitter } from "../settings/roster.ts";
 import type { ClassFolder } from "./class-folder.ts";
 import {
   addSubmissions,
   type ColumnWork,
   type Doubt,
   nameDoubt,
+  narrowName,
   noRemarks,
-  type Submission,
 } from "./column-work.ts";
+import { readContents } from "./content-doubts.ts";
 import { findCanvasRows } from "./platform-facts.ts";
-import { dateArrival, type WorkScope } from "./sightings.ts";
-import { readSightings } from "./upload-doubts.ts";
+import { dateUpload, type WorkScope } from "./upload-times.ts";
+import { describeDownload, isReadable, nameEntry, type Upload } from "./uploads.ts";
 
 /** If the roster matches hardly anything, comparing every entry with every student would take too long. */
 const maxStrays = 20;
-
-const minSharedLines = 3;
 
 const toWords = cacheByName((text) =>
   (
@@ -40,19 +37,8 @@ const joinName = (words: readonly string[]) => [
   [...words.slice(-1), ...words.slice(0, -1)].join(""),
 ];
 
-/** Returns whether some words have a submitter's login or full name among them, as those of "ada (1).zip" do. */
-function isNamedIn(words: ReadonlySet<string>, { name, members }: Submitter): boolean {
-  return [name, ...members.flatMap((student) => [student.login, student.name])]
-    .map(listWords)
-    .some(
-      (parts) =>
-        parts[0] &&
-        (parts.every((part) => words.has(part)) || joinName(parts).some((word) => words.has(word))),
-    );
-}
-
 /** Canvas downloads a group's work once, with one member's ID and the group's name (`representatives` in its assignments). */
-function mayBeGroups({ identity: { canvasName }, owner }: Arrival): boolean {
+function mayBeGroups({ identity: { canvasName }, owner }: Upload): boolean {
   if (canvasName === undefined || !owner) return false;
   const written = listWords(canvasName).join("");
   // The roster may lack a middle name.
@@ -63,157 +49,110 @@ function mayBeGroups({ identity: { canvasName }, owner }: Arrival): boolean {
   return !owner.members.some(({ login, name }) => isOwnName(listWords(name)) || isOwnName(listWords(login)));
 }
 
-/** Returns all the submissions that some arrivals might hold if they were a submitter's, alone or together with their `own`. */
-function adopt(
-  scope: WorkScope,
-  arrivals: readonly Arrival[],
-  own: readonly Arrival[] = [],
-): readonly Submission[] {
-  const { submissions, doubts } = readSightings(
+/** Returns the reading in which some uploads are a submitter's, with all that they might hold, alone or together with their `own`. */
+function adopt(scope: WorkScope, uploads: readonly Upload[], own: readonly Upload[] = []): Doubt["apply"] {
+  const { submissions, doubts } = readContents(
     scope,
-    [...own, ...arrivals].map((one) => dateArrival(scope, one)),
+    [...own, ...uploads].map((one) => dateUpload(scope, one)),
   );
   const work = { ...scope, extension: undefined, checkedMs: 0, submissions, remarks: noRemarks };
-  const isAdopted = ({ origin, version }: Submission) =>
-    arrivals.some(
-      ({ upload }) =>
-        upload.entries === origin.entries ||
-        version?.combined?.some(({ sources }) => sources === upload.sources),
-    );
-  return doubts.reduce((result: ColumnWork, { apply }) => apply(result), work).submissions.filter(isAdopted);
+  const all = doubts.reduce((result: ColumnWork, { apply }) => apply(result), work).submissions;
+  return addSubmissions(
+    all.filter(({ origin, version }) =>
+      uploads.some(
+        ({ entries, sources }) =>
+          entries === origin.entries || version?.combined?.some((one) => one.sources === sources),
+      ),
+    ),
+  );
 }
 
-/** Canvas and Moodle have one entry for each person, but someone can have two folders, repositories or accounts. */
-const mayBeSecond = ({ platform }: Arrival) => platform !== "canvas" && platform !== "moodle";
+const mayHaveCode = (upload: Upload) =>
+  !isReadable(upload) || upload.works.some(({ names, problem }) => names[0] || problem);
 
-/** Returns the entries without an owner that have any work, or may have. */
-export function listStrays(arrivals: readonly Arrival[]): Arrival[] {
-  const mayHaveWork = ({ upload: { works, notes }, identity }: Arrival) =>
-    identity.platform !== "folder" ||
-    works.some(({ names, problem }) => names[0] || problem) ||
-    notes.some(({ isFailure }) => isFailure);
-  return arrivals.filter((arrival) => !arrival.owner && mayHaveWork(arrival));
+/** Returns the uploads without an owner that may have code, or that somebody handed in on a platform. */
+export function listStrays(uploads: readonly Upload[]): Upload[] {
+  const isHandedIn = ({ identity: { platform } }: Upload) => platform !== "folder" && platform !== "git";
+  return uploads.filter((upload) => !upload.owner && (mayHaveCode(upload) || isHandedIn(upload)));
 }
 
-/** Says why an entry has no owner, and how to give it one. */
-export function describeStray({
-  upload,
-  identity,
-  download,
-}: Arrival): Required<Pick<Doubt, "name" | "cause" | "step">> {
+/** Says why an entry counts for nobody, and how to give it an owner. */
+export function describeStray(upload: Upload): Required<Pick<Doubt, "name" | "cause" | "step">> {
+  const { entries, identity, download, owner, known } = upload;
   const name = nameEntry(upload);
+  const problem = owner ? `roster.csv no longer has ${owner.name}, and has someone new.` : identity.problem;
   return {
     name,
-    cause: `The entry ${upload.entries[0]} in ${describeDownload(download)} counts for nobody. ${identity.problem}`,
-    step:
-      upload.pinned && upload.works.length === 0
-        ? "Grade that download again, with the same options."
-        : `Correct roster.csv, or add "${name}": "LOGIN" to "owners" in class.json, with its owner's login.`,
+    cause: `The entry ${entries[0]} in ${describeDownload(download)} counts for nobody. ${problem}`,
+    step: known?.isLost
+      ? "Grade that download again, with the same options."
+      : `Correct roster.csv, or add "${name}": "LOGIN" to "owners" in class.json, with its owner's login.`,
   };
 }
 
-/** Returns a function that lists the submitters with whom an upload shares several lines that nobody else has. */
-function createAuthorFinder(
-  { path }: ClassFolder,
-  arrivals: readonly Arrival[],
-): (upload: StoredUpload) => Submitter[] {
-  const readLines = ({ sources = "" }: StoredUpload) =>
-    new Set(
-      new GradebookStore(path).readPack(sources)?.blobs.flatMap((text) => text.match(/\S.{8,}\S/g) ?? []),
+/** Returns whether an upload that counts for nobody can be a submitter's, given the uploads that are theirs. */
+function mayBelongTo({ folder, submitter }: WorkScope, upload: Upload, own: readonly Upload[]): boolean {
+  const { identity, owner, download, home } = upload;
+  const key = getColumnKey(home[0] ?? "");
+  // If one row has been deleted and another added, that may be the same student with a new login.
+  if (owner)
+    return (
+      key in (folder.log.exported?.columns ?? {}) && submitter.members.some((one) => !findPlace(one, key))
     );
-  let authors: Map<string, Submitter | undefined> | undefined;
-  return (stray) => {
-    if (!authors) {
-      authors = new Map();
-      for (const { upload, owner } of arrivals.filter((one) => one.owner))
-        for (const line of readLines(upload))
-          authors.set(line, authors.has(line) && authors.get(line)?.name !== owner?.name ? undefined : owner);
-    }
-    const shared = Map.groupBy(
-      [...readLines(stray)].flatMap((line) => authors?.get(line) ?? []),
-      ({ name }) => name,
-    );
-    return [...shared.values()].flatMap((lines) => lines[minSharedLines - 1] ?? []);
-  };
+  const isSubmitter = ({ members }: Submitter) =>
+    members.some(({ login }) => submitter.members.some((member) => member.login === login));
+  if (identity.isAmbiguous) return identity.matches.some(isSubmitter);
+  return mayHaveCode(upload) || !own.some((other) => other.download === download);
 }
 
-/** Returns a function that lists the doubts about a submitter's work, given the arrivals that are theirs. */
+/** Returns a function that lists the doubts about a submitter's work, given the uploads that are theirs. */
 export function createOwnerDoubter(
   folder: ClassFolder,
-  arrivals: readonly Arrival[],
-): (scope: WorkScope, own: readonly Arrival[]) => Doubt[] {
-  const listAuthors = createAuthorFinder(folder, arrivals);
-  const strays = [...Map.groupBy(listStrays(arrivals), ({ upload }) => nameEntry(upload)).values()].map(
-    (copies) => {
-      const { upload, download } = copies[0] as Arrival;
-      // Gradescope's entries have only numbers, and its metadata has the names.
-      const users = download.table.gradescope.find(({ entry }) => entry === upload.entries[0])?.users ?? [];
-      const words = new Set([upload.entries[0] ?? "", ...users.map(({ name }) => name)].flatMap(listWords));
-      return { copies, words, authors: copies.some(mayBeSecond) ? listAuthors(upload) : [] };
-    },
+  uploads: readonly Upload[],
+): (scope: WorkScope, own: readonly Upload[]) => Doubt[] {
+  const { setAside = [], canvas } = folder.policy;
+  const orphans = uploads.filter(
+    ({ owner, identity }) =>
+      owner?.members.every(({ isDeleted }) => isDeleted) && ["folder", "git"].includes(identity.platform),
   );
+  const strays = [...Map.groupBy([...listStrays(uploads), ...orphans], nameEntry)]
+    .filter(([name]) => !setAside.includes(name))
+    .map(([, copies]) => copies);
   // A team from the roster is the instructor's own word on who belongs to it.
-  const isRosterTeam = ({ owner, home }: Arrival) =>
+  const isRosterTeam = ({ owner, home }: Upload) =>
     owner?.isTeam &&
     !folder.platformFacts.get(home[0] ?? "")?.canvas.some(({ group }) => group === owner.name);
   const groups =
-    folder.policy.canvas?.hasGroups === false
-      ? []
-      : arrivals.filter((one) => mayBeGroups(one) && !isRosterTeam(one));
+    canvas?.hasGroups === false ? [] : uploads.filter((one) => mayBeGroups(one) && !isRosterTeam(one));
   return (scope, own) => {
     const { submitter, column } = scope;
-    const downloads = new Set(own.map(({ download }) => download));
-    const logins = submitter.members.map(({ login }) => normalizeName(login));
-    const isSubmitter = ({ members }: Submitter) =>
-      members.some(({ login }) => logins.includes(normalizeName(login)));
-    const likely: Arrival[][] = [];
-    const possible: Arrival[][] = [];
-    for (const { copies, words, authors } of strays) {
-      const hasOther = copies.some(({ download }) => downloads.has(download));
-      const isNamed = (copies.some(mayBeSecond) || !hasOther) && isNamedIn(words, submitter);
-      if (isNamed || [...authors, ...copies.flatMap(({ identity }) => identity.matches)].some(isSubmitter))
-        likely.push(copies);
-      else if (!hasOther && copies.every(({ identity }) => identity.mayBelongTo?.(submitter) ?? true))
-        possible.push(copies);
-    }
-    const doubts: Doubt[] = [...likely, ...possible]
-      .filter(([first]) => first && !folder.policy.setAside?.includes(nameEntry(first.upload)))
+    const doubts = strays
+      .filter((copies) => copies.some((upload) => mayBelongTo(scope, upload, own)))
       .slice(0, maxStrays + 1)
-      .map((copies, index) => {
+      .map((copies, index): Doubt => {
         // The last one stands for all the rest, which might earn anything.
-        const unread = copies.map((one) => ({
-          ...one,
-          upload: { ...one.upload, notes: [{ entry: 0, text: "-", isFailure: true }] },
-        }));
-        return {
-          ...describeStray(copies[0] as Arrival),
-          apply: addSubmissions(
-            adopt(
-              scope,
-              index < maxStrays ? copies : unread,
-              own.filter(({ upload }) => !upload.checkout),
-            ),
-          ),
-        };
+        const unread = copies.map((one) => ({ ...one, notes: [{ entry: 0, text: "-", isFailure: true }] }));
+        const archives = own.filter(({ checkout }) => !checkout);
+        const apply = adopt(scope, index < maxStrays ? copies : unread, archives);
+        return { ...describeStray(copies[0] as Upload), apply };
       });
-    const isListed = submitter.members.every((student) =>
-      findCanvasRows(folder.platformFacts.get(column), student),
+    const isListed = submitter.members.every((one) => findCanvasRows(folder.platformFacts.get(column), one));
+    const others = groups.filter(
+      ({ download }) =>
+        !isListed && download.covered.includes(column) && !own.some((one) => one.download === download),
     );
-    const others = isListed
-      ? []
-      : groups.filter(({ download }) => download.covered.includes(column) && !downloads.has(download));
     return others[0] ? [...doubts, doubtGroups(scope, others)] : doubts;
   };
 }
 
-function doubtGroups(scope: WorkScope, arrivals: readonly Arrival[]): Doubt {
-  const { upload, owner, download } = arrivals[0] as Arrival;
+function doubtGroups(scope: WorkScope, uploads: readonly Upload[]): Doubt {
+  const { entries, owner, download } = uploads[0] as Upload;
   return {
-    name: nameDoubt("groups", download.home[0]),
-    cause: `The entry ${upload.entries[0]} isn't named after ${owner?.name}, so it may be a group's, whose other members we don't know.`,
+    ...narrowName(scope.submitter.name, nameDoubt("groups", download.home[0])),
+    cause: `The entry ${entries[0]} isn't named after ${owner?.name}, so it may be a group's, whose other members we don't know.`,
     step:
       'If this class has no group assignments, add "canvas": { "hasGroups": false } to class.json. ' +
       `If it has, grade ${describeDownload(download)} again with --times and every page of the JSON from Canvas (see ${canvasRecipe}).`,
-    apply: addSubmissions(arrivals.flatMap((one) => adopt(scope, [one]))),
+    apply: adopt(scope, uploads),
   };
 }

@@ -13,18 +13,19 @@ import {
   type Doubt,
   formatInstant,
   nameDoubt,
+  narrowName,
   offerAccepting,
   type Submission,
 } from "./column-work.ts";
 import { listRecords } from "./filed-downloads.ts";
 import { findCanvasRows, findMoodleRows } from "./platform-facts.ts";
-import { minuteMs, type Sighting, type WorkScope } from "./sightings.ts";
+import { type DatedUpload, minuteMs, type WorkScope } from "./upload-times.ts";
 
 const dayMs = 86_400_000;
 
-/** Lists the doubts that the tables raise about a submitter, given their sightings. */
-export function listPlatformDoubts(scope: WorkScope, sightings: readonly Sighting[]): Doubt[] {
-  const own = sightings.filter(({ isOwn }) => isOwn);
+/** Lists the doubts that the tables raise about a submitter, given their uploads. */
+export function listPlatformDoubts(scope: WorkScope, uploads: readonly DatedUpload[]): Doubt[] {
+  const own = uploads.filter(({ isOwn }) => isOwn);
   const facts = scope.folder.platformFacts.get(scope.column);
   return scope.submitter.members.flatMap((student) => {
     const moodle = findMoodleRows(facts, student)?.rows ?? [];
@@ -78,30 +79,28 @@ function doubtAbsence(
   { column }: WorkScope,
   { login }: Student,
   claim: SubmissionClaim,
-  own: readonly Sighting[],
+  own: readonly DatedUpload[],
 ): Doubt[] {
   const { source, timeMs, fileIds = [] } = claim;
-  const isTheOne = (sighting: Sighting) => {
-    if (fileIds.length > 0 && sighting.fileIds.length > 0)
-      return fileIds.every((id) => sighting.fileIds.includes(id));
+  const isTheOne = (upload: DatedUpload) => {
+    if (fileIds.length > 0 && upload.fileIds.length > 0)
+      return fileIds.every((id) => upload.fileIds.includes(id));
     if (timeMs === undefined) return true;
-    // Work without a time may be the very upload, unless it was downloaded too early.
-    if (sighting.timeMs === undefined) return sighting.download.modifiedMs >= timeMs;
-    return (
-      Math.abs(sighting.timeMs - timeMs) < minuteMs || (sighting.isFromRecord && source === "Gradescope")
-    );
+    // Work without a time may be the very upload, if it is known to have been downloaded afterward.
+    if (upload.timeMs === undefined) return (upload.download.takenMs ?? 0) >= timeMs;
+    return Math.abs(upload.timeMs - timeMs) < minuteMs || (upload.isFromRecord && source === "Gradescope");
   };
   if (own.some(isTheOne)) return [];
   const submittedAt = timeMs === undefined ? undefined : formatInstant(timeMs);
   const origin = { platform: "folder", entries: [] } as const;
   const receivedAt = formatInstant(timeMs ?? 0);
-  const unseen = { id: "", version: undefined, origin, submittedAt, takenAt: receivedAt, receivedAt };
+  const unseen = { id: "", version: undefined, origin, submittedAt, receivedAt };
   return [
     {
       name: nameDoubt(login, "submitted", timeMs ?? column),
       cause: `${source} says that ${login} handed something in${submittedAt ? ` at ${submittedAt}` : ""}, but no download has it for them.`,
       step:
-        "Download the submissions again, and grade them. If it counts for a partner, make the two a team in roster.csv. " +
+        "Download the submissions again, and grade them. If it counts for a partner, make the two a team in roster.csv, and pass --reassign. " +
         "If that table is another assignment's, take its download back with `npm run class undo`.",
       apply: addSubmissions([
         { ...unseen, mayBeLate: !submittedAt, isForOtherColumn: false, attemptsOf: "" },
@@ -115,25 +114,26 @@ const restate = (timeMs: number, statedDaysLate: number) =>
   changeSubmissions(timeMs, (submission) => ({ ...submission, statedDaysLate }));
 
 function* doubtMoodle(
-  { folder: { policy }, column, submitter, due }: WorkScope,
+  { folder: { policy }, column, submitter, due, timeZone }: WorkScope,
   { login }: Student,
   row: MoodleParticipant,
   [latest]: readonly MoodleParticipant[],
 ): Generator<Doubt> {
   const { timeMs, lateness, extension, status } = row;
-  const { timeZone, chapters, extensions = [] } = policy;
+  const { chapters, extensions = [] } = policy;
+  const classDue = chapters[getColumnKey(column)]?.due;
   if (timeMs === latest?.timeMs && extension !== latest?.extension) {
     const others = extensions.filter((rule) => rule.for !== login || rule.due !== latest?.extension);
     const rules = [...others, ...(extension ? [{ for: login, due: extension }] : [])];
     const shorter = getDeadline({ ...policy, extensions: rules }, submitter, column);
     yield {
-      ...offerAccepting(nameDoubt(login, "extension", latest?.extension), "it was withdrawn"),
+      ...narrowName(login, nameDoubt(login, "extension", latest?.extension), classDue),
+      ...offerAccepting("it was withdrawn"),
       cause: `One worksheet gives ${login} an extension until ${latest?.extension}, another doesn't, and neither is provably newer.`,
       apply: (work) => ({ ...work, due: shorter, extension: undefined }),
     };
   }
   // Moodle doesn't state its due date, but it says how late each submission is.
-  const classDue = chapters[getColumnKey(column)]?.due;
   if (status !== "submitted" || timeMs === undefined || classDue === undefined) return;
   const countDays = (lateMs: number) =>
     countDaysLate(formatInstant(Date.parse(classDue) + lateMs), { timeZone, due: classDue });
@@ -142,19 +142,19 @@ function* doubtMoodle(
   // An extension explains why we find the work less late than Moodle does.
   const minDays = due === classDue ? countDays((lateness?.minMs ?? 0) - minuteMs) : 0;
   if (ours >= minDays && ours <= maxDays) return;
-  const accepting = offerAccepting(nameDoubt("due", due), "Moodle is right");
   yield {
-    ...accepting,
+    ...narrowName(submitter.name, nameDoubt("due", due), timeMs),
+    ...offerAccepting("Moodle is right"),
     cause:
       `Moodle says that the work is ${ours > maxDays ? "less" : "more"} late than class.json makes it, ` +
       "as with a user override or another time zone.",
-    step: `${accepting.step} If the time zone was wrong, take the download back with \`npm run class undo\`, and pass --time-zone.`,
+    step: "If the time zone was wrong, take the download back with `npm run class undo`, and pass --time-zone.",
     apply: restate(timeMs, ours > maxDays ? maxDays : minDays),
   };
 }
 
 function* doubtCanvas(
-  { folder: { policy }, column, due: ours }: WorkScope,
+  { folder: { policy }, column, submitter, due: ours, timeZone }: WorkScope,
   student: Student,
   { timeMs, due, isExcused, isLate, teachersLateMs }: CanvasSubmission,
   all: readonly CanvasSubmission[],
@@ -171,7 +171,8 @@ function* doubtCanvas(
     };
   if (isLatest && due && ours && getDeadlineEndMs(due) > getDeadlineEndMs(ours))
     yield {
-      ...offerAccepting(nameDoubt("due", due), "it should apply"),
+      ...narrowName(submitter.name, nameDoubt("due", due), ours),
+      ...offerAccepting("it should apply"),
       cause: `Canvas has a later due date than class.json: ${due}.`,
       apply: (work) => ({ ...work, due, extension: { due } }),
     };
@@ -183,7 +184,8 @@ function* doubtCanvas(
     !(due && timeMs <= getDeadlineEndMs(due))
   )
     yield {
-      ...offerAccepting(nameDoubt(login, "not late", timeMs), "Canvas is right"),
+      name: nameDoubt(login, "not late", timeMs),
+      ...offerAccepting("Canvas is right"),
       cause: `Canvas says that ${login}'s work isn't late, although it came after the deadline.`,
       apply: restate(timeMs, 0),
     };
@@ -192,9 +194,10 @@ function* doubtCanvas(
     all.some((row) => row.timeMs === timeMs && row.teachersLateMs !== undefined)
   )
     yield {
-      ...offerAccepting(nameDoubt(login, "waiver", timeMs), "the waiver was withdrawn"),
+      name: nameDoubt(login, "waiver", timeMs),
+      ...offerAccepting("the waiver was withdrawn"),
       cause: `One reply from Canvas waives ${login}'s lateness, another doesn't, and neither is provably newer.`,
-      apply: restate(timeMs, countDaysLate(formatInstant(timeMs), { timeZone: policy.timeZone, due: ours })),
+      apply: restate(timeMs, countDaysLate(formatInstant(timeMs), { timeZone, due: ours })),
     };
 }
 
@@ -203,7 +206,7 @@ function doubtDeduction(
   { folder: { policy, platformFacts }, column }: WorkScope,
   { login }: Student,
   [latest]: readonly CanvasSubmission[],
-  own: readonly Sighting[],
+  own: readonly DatedUpload[],
 ): Doubt[] {
   // The reply knows about waivers, unless it was made before the upload that Canvas marked as late.
   const isMarkedLate = own.some(
@@ -214,7 +217,8 @@ function doubtDeduction(
   if (!policy.late?.percentPerDay || !isLate) return [];
   const rows = platformFacts.get(column)?.canvas ?? [];
   const turnOff = "Turn off the automatic deduction under Late Policies in Canvas's gradebook settings, and";
-  const shared = { login, apply: (work: ColumnWork) => ({ ...work, isDeducted: true }) };
+  // This is one setting of the whole course, so it has one answer.
+  const shared = { login, otherwise: "", apply: (work: ColumnWork) => ({ ...work, isDeducted: true }) };
   const deducted = rows
     .filter(({ hasDeduction }) => hasDeduction)
     .map(({ userId, timeMs }) => [userId, timeMs]);

@@ -3,6 +3,7 @@
 import { getColumnKey } from "../settings/columns.ts";
 import type { ExtensionRule } from "../settings/policy.ts";
 import {
+  findPlace,
   getTeam,
   isSameName,
   normalizeName,
@@ -73,8 +74,8 @@ export function listGrantedExtensions(
     const key = getColumnKey(slug);
     const fromMoodle = moodle.flatMap((row) => {
       const student = row.extension ? findParticipant([...dropped, ...students], row) : undefined;
-      if (!row.extension || (student && dropped.includes(student))) return [];
-      const rule = { chapter: key, due: row.extension, reason: "granted in Moodle" };
+      if (!row.extension || (student && dropped.includes(student) && !findPlace(student, key))) return [];
+      const rule = { chapter: key, due: row.extension, reason: "granted in Moodle", isFromPlatform: true };
       return [{ ...(student && { for: student.login }), ...rule }];
     });
     const fromCanvas = canvas.flatMap(({ userId, due }) =>
@@ -89,36 +90,21 @@ export function listGrantedExtensions(
  * left out if a member has a team there, or if its name is taken or can't be a file name.
  */
 export function addGroups(roster: Roster, platformFacts: ReadonlyMap<string, PlatformFacts>): Roster {
-  let { students } = roster;
+  let people = [...roster.students, ...roster.dropped];
   for (const [slug, facts] of platformFacts) {
-    if (![...facts.moodleRows.values(), ...facts.canvasRows.values()].some(({ groups }) => groups[0]))
-      continue;
-    const groups = students.map((student) => listGroups(facts, student)[0]);
+    const groups = people.map((student) => listGroups(facts, student)[0]);
     const unusable = new Set(
-      [...students, ...roster.dropped].flatMap((student, index) => {
+      people.flatMap((student, index) => {
         const team = getTeam(student, slug);
         return [student.login, ...(team ? [team, groups[index] ?? ""] : [])].map(normalizeName);
       }),
     );
-    students = students.map((student, index) => {
+    people = people.map((student, index) => {
       const group = groups[index];
       const isUsable = group !== undefined && validName.test(group) && !unusable.has(normalizeName(group));
-      return isUsable ? setTeam(student, slug.slice(0, 2), group) : student;
+      return isUsable ? { ...student, groups: { ...student.groups, [slug.slice(0, 2)]: group } } : student;
     });
   }
-  return { ...roster, students };
-}
-
-function setTeam(student: Student, chapter: string, team: string): Student {
-  const next = String(Number(chapter) + 1).padStart(2, "0");
-  const { teams = [] } = student;
-  return {
-    ...student,
-    teams: [
-      ...teams.filter(({ from }) => from < chapter),
-      { from: chapter, team },
-      { from: next, team: getTeam(student, next) },
-      ...teams.filter(({ from }) => from > next),
-    ],
-  };
+  const { length } = roster.students;
+  return { students: people.slice(0, length), dropped: people.slice(length) };
 }

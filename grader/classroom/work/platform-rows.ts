@@ -82,11 +82,8 @@ function combineTables<Row extends { readonly timeMs: number | undefined }>(
       ? findFirstNumber(a) > findFirstNumber(b)
       : a.rows.entries().some(([person, row]) => isLaterRow(row, b.rows.get(person)));
   const newer = new Map(tables.map((b) => [b, tables.filter((a) => isLater(a, b) && !isLater(b, a))]));
-  const getModifiedMs = ({ download }: Table) => download.table.modifiedMs ?? download.modifiedMs;
-  tables.sort(
-    (a, b) =>
-      (newer.get(a)?.length ?? 0) - (newer.get(b)?.length ?? 0) || getModifiedMs(b) - getModifiedMs(a),
-  );
+  // Where nothing proves which table is newer, the later download comes first.
+  tables.reverse().sort((a, b) => (newer.get(a)?.length ?? 0) - (newer.get(b)?.length ?? 0));
   const reassignedAt = tables
     .flatMap(({ download }) => (download.isReassigned ? download.passedAt : []))
     .sort()

@@ -5,7 +5,7 @@ import { countRepeats, readExamHistory, writeExam } from "#classroom/exams/exam-
 import { readOwnQuestions } from "#classroom/exams/own-questions.ts";
 import { examLimits, getExamCode } from "#classroom/exams/pages.tsx";
 import { assertPointsPossible } from "#classroom/gradebook/check-settings.ts";
-import { classFiles, classFlag } from "#classroom/settings/class-files.ts";
+import { classFiles, classFlag, movePrintedWork } from "#classroom/settings/class-files.ts";
 import { readClassFolder } from "#classroom/work/class-folder.ts";
 import { findTarget } from "#engine/compiler/targets.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
@@ -45,7 +45,7 @@ const options = {
   replace: { description: "overwrite a different exam of the same name" },
 } as const;
 
-/** Writes a printable exam and its key to the class's reports. */
+/** Writes a printable exam and its key to the class's folder. */
 export async function command(args: string[]): Promise<number> {
   const { values } = parseArguments("class exam", args, options, 0);
   const name = parseName("name", values.name ?? "");
@@ -64,7 +64,8 @@ export async function command(args: string[]): Promise<number> {
     );
   const folder = readClassFolder(values.class, chaptersRoot, { allowsEmptyRoster: true });
   await assertPointsPossible(folder);
-  const examsFolder = join(folder.path, classFiles.reports, "exams");
+  movePrintedWork(folder.path);
+  const examsFolder = join(folder.path, classFiles.exams);
   const history = readExamHistory(
     examsFolder,
     earlier.map((other) => parseName("avoid", other)),

@@ -1,8 +1,9 @@
 import { availableParallelism } from "node:os";
-import { assertPointsPossible, assertTeamsUnchanged } from "#classroom/gradebook/check-settings.ts";
+import { assertPointsPossible } from "#classroom/gradebook/check-settings.ts";
 import { gradeWithDoubts } from "#classroom/gradebook/grade-class.ts";
 import { migrateFolder } from "#classroom/gradebook/migrate.ts";
 import { assertCurrentPoints } from "#classroom/gradebook/points-rule.ts";
+import { withdrawMarks } from "#classroom/gradebook/record-exports.ts";
 import { assertSameTerm, recordTerm } from "#classroom/gradebook/term.ts";
 import type { BatchOptions } from "#classroom/grading/batch.ts";
 import type { JobRunner } from "#classroom/grading/job.ts";
@@ -14,6 +15,7 @@ import { classFiles, classFlag, lockClassFolder } from "#classroom/settings/clas
 import { getChapterSlug, getColumnKey, listChapterColumns } from "#classroom/settings/columns.ts";
 import { answersTo, findSubmitter, normalizeName, type Submitter } from "#classroom/settings/roster.ts";
 import { selectColumns } from "#classroom/settings/select-columns.ts";
+import type { DownloadLog } from "#classroom/store/download.ts";
 import { hashJson } from "#classroom/store/hash.ts";
 import { GradebookStore } from "#classroom/store/store.ts";
 import { type ClassFolder, readClassFolder } from "#classroom/work/class-folder.ts";
@@ -45,7 +47,8 @@ const flags = {
   },
   taken: {
     placeholder: "TIME",
-    description: 'when the export was downloaded, or "now" (default: when its files were last modified)',
+    description:
+      'when the export was downloaded, or "now". A 0 for missing work needs this or the platform\'s table',
   },
   "on-time": { description: "count work whose time is unknown as on time" },
   "confirm-chapters": {
@@ -55,7 +58,7 @@ const flags = {
   regrade: { description: "replace the stored results that came from an earlier grader or earlier tests" },
   fresh: { description: "grade again even what is up to date; outdated results still need --regrade" },
   reassign: {
-    description: "accept that the roster or the platform's groups change the teams of graded work",
+    description: "apply today's sections, teams and time zone to assignments that were exported with others",
   },
   jobs: {
     placeholder: "N",
@@ -88,15 +91,14 @@ export async function command(args: string[]): Promise<number> {
     return await runAsWorker(queue, jobs);
   const { path } = readClassFolder(values.class, chaptersRoot);
   if (!values["dry-run"]) await lockClassFolder(path);
-  const stored = await migrateFolder(
-    readClassFolder(path, chaptersRoot, { keepsTestStudent: exports.length > 0 }),
-  );
-  const chapters = chooseChapters(stored, exports, values);
+  const migrated = await migrateFolder(readClassFolder(path, chaptersRoot));
+  const chapters = chooseChapters(migrated, exports, values);
+  const log = applyRequests(migrated, chapters, values);
+  const stored = readClassFolder(path, chaptersRoot, { log, keepsTestStudent: exports.length > 0 });
   const slugs = [...new Set(chapters.map(getChapterSlug))];
   assertProtocolsAreRecorded(chaptersRoot, slugs);
   await assertPointsPossible(stored);
   assertSameTerm(stored);
-  if (!values.reassign) assertTeamsUnchanged(stored);
   assertCurrentPoints(stored, values.regrade && values.only === undefined ? slugs : []);
   const download =
     exports.length > 0 ? await readDownload(stored, exports, chapters, values, jobs) : undefined;
@@ -108,7 +110,7 @@ export async function command(args: string[]): Promise<number> {
     const store = new GradebookStore(target.path);
     for (const pack of download?.packs ?? []) store.writePack(pack);
     // Nothing counts until this write, so an interrupted intake changes no mark.
-    if (folder.log !== stored.log || !store.isCurrent()) storeLog(target);
+    if (download || log !== migrated.log || !store.isCurrent()) storeLog(target);
     await gradeSubmissions(target, queue, {
       chapters: slugs,
       otherChapters: download ? folder.chapters.filter((slug) => !slugs.includes(slug)) : [],
@@ -141,6 +143,19 @@ export async function command(args: string[]): Promise<number> {
     `Shard ${values.shard} is done, with ${pluralize(failures, "failure")}. Pass this class folder to \`npm run class merge\`.`,
   );
   return failures === 0 ? 0 : 2;
+}
+
+/** Returns the log without the exported marks and facts that `--regrade` and `--reassign` ask to have decided again. */
+function applyRequests(folder: ClassFolder, chapters: readonly string[], values: Flags): DownloadLog {
+  const { regrade: isRegrade, reassign: isReassigned, only } = values;
+  if (!isRegrade && !isReassigned) return folder.log;
+  const includes = only === undefined ? undefined : chooseSubmitters(folder, chapters, values);
+  // The installments of a chapter share their results.
+  const regraded = listChapterColumns(folder.policy, chapters.map(getChapterSlug));
+  const log = isRegrade ? withdrawMarks(folder, { columns: regraded, includes, isRegrade }) : folder.log;
+  return isReassigned
+    ? withdrawMarks({ ...folder, log }, { columns: chapters, includes, isReassigned })
+    : log;
 }
 
 /** Returns the columns to collect or regrade. */

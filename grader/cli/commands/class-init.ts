@@ -83,8 +83,8 @@ async function describeClass(path: string, isGuessed: boolean): Promise<void> {
         'or as in "Chapters 01, 02 and 03". Its maximum is the sum of their points.',
     );
   console.log(
-    "On your platform, create these assignments, with these exact names:\n\n  Due         Points  Name",
+    "On your platform, create these assignments, with these exact names:\n\n  Due               Points  Name",
   );
   for (const { due = "", maxPoints, title } of assignments)
-    console.log(`  ${due.slice(0, 10)}  ${String(maxPoints).padStart(6)}  ${title}`);
+    console.log(`  ${due.slice(0, 16).replace("T", " ")}  ${String(maxPoints).padStart(6)}  ${title}`);
 }

@@ -10,7 +10,7 @@ import type { GradebookColumn } from "#classroom/marking/mark-types.ts";
 import { getClassTitle, type StudentMark } from "#classroom/reports/marks.ts";
 import { OutputFolder } from "#classroom/reports/output-folder.ts";
 import { writeAssets } from "#classroom/reports/page.tsx";
-import { classFiles, classFlag } from "#classroom/settings/class-files.ts";
+import { classFiles, classFlag, movePrintedWork } from "#classroom/settings/class-files.ts";
 import { getChapterSlug } from "#classroom/settings/columns.ts";
 import { isSameName } from "#classroom/settings/roster.ts";
 import { selectColumns } from "#classroom/settings/select-columns.ts";
@@ -49,7 +49,8 @@ export async function command(args: string[]): Promise<number> {
     );
   const sandbox = await createVerifiedSandboxCommand();
 
-  const path = join(gradebook.folder.path, classFiles.reports);
+  movePrintedWork(gradebook.folder.path);
+  const path = join(gradebook.folder.path, classFiles.interviews);
   const out = new OutputFolder(path);
   writeAssets(out);
   let failures = 0;
@@ -83,7 +84,7 @@ export async function command(args: string[]): Promise<number> {
     };
     console.log();
     for (const kind of ["sheets", "keys"] as const) {
-      const page = `interviews/${getChapterSlug(chapter.slug)}/${kind}.html`;
+      const page = `${getChapterSlug(chapter.slug)}/${kind}.html`;
       out.write(page, renderInterviews(kind, titles, interviews));
       console.log(`Print the ${kind} from ${displayPath(join(path, page))}`);
     }

@@ -1,5 +1,6 @@
-import { assertPointsPossible, assertTeamsUnchanged } from "#classroom/gradebook/check-settings.ts";
+import { assertPointsPossible } from "#classroom/gradebook/check-settings.ts";
 import { migrateFolder } from "#classroom/gradebook/migrate.ts";
+import { withdrawMarks } from "#classroom/gradebook/record-exports.ts";
 import { assertSameTerm, recordTerm } from "#classroom/gradebook/term.ts";
 import { mergeLogs, mergeResults } from "#classroom/grading/merge.ts";
 import { classFlag, lockClassFolder } from "#classroom/settings/class-files.ts";
@@ -22,15 +23,23 @@ export async function command(args: string[]): Promise<number> {
   await assertPointsPossible(stored);
   assertSameTerm(stored);
   recordTerm(stored);
-  assertTeamsUnchanged(stored);
   // The shards may have brought extensions and groups from the learning platform.
   const folder = readClassFolder(path, chaptersRoot, { log: mergeLogs(stored, shards) });
   storeLog(folder);
-  for (const [index, count] of (await mergeResults(folder, shards)).entries()) {
+  const regraded = new Set<string>();
+  const counts = await mergeResults(folder, shards, (chapter) => regraded.add(chapter));
+  for (const [index, count] of counts.entries()) {
     const advice =
       count === 0 ? ". If you expected some, check that it had the same secret, runs and course" : "";
     console.log(`${shards[index]}: ${pluralize(count, "new result")}${advice}.`);
   }
   console.log();
-  return await publishMarks(folder, listChapterColumns(folder.policy, folder.chapters));
+  const log = withdrawMarks(folder, {
+    columns: listChapterColumns(folder.policy, [...regraded]),
+    isRegrade: true,
+  });
+  return await publishMarks(
+    readClassFolder(path, chaptersRoot, { log }),
+    listChapterColumns(folder.policy, folder.chapters),
+  );
 }

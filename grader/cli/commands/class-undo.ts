@@ -1,10 +1,11 @@
-import { assertPointsPossible, assertTeamsUnchanged } from "#classroom/gradebook/check-settings.ts";
+import { assertPointsPossible } from "#classroom/gradebook/check-settings.ts";
 import { migrateFolder } from "#classroom/gradebook/migrate.ts";
 import { assertCurrentPoints } from "#classroom/gradebook/points-rule.ts";
+import { withdrawMarks } from "#classroom/gradebook/record-exports.ts";
 import { assertSameTerm } from "#classroom/gradebook/term.ts";
 import { formatTime } from "#classroom/reports/marks.ts";
 import { classFlag, lockClassFolder } from "#classroom/settings/class-files.ts";
-import { getColumnKey } from "#classroom/settings/columns.ts";
+import { getColumnKey, listChapterColumns } from "#classroom/settings/columns.ts";
 import { isInForce, type StoredDownload } from "#classroom/store/download.ts";
 import { takeBackDownload } from "#classroom/store/download-log.ts";
 import { type ClassFolder, readClassFolder } from "#classroom/work/class-folder.ts";
@@ -31,11 +32,15 @@ export async function command(args: string[]): Promise<number> {
   const stored = await migrateFolder(readClassFolder(unlocked.path, chaptersRoot));
   assertSameTerm(stored);
   assertCurrentPoints(stored);
-  assertTeamsUnchanged(stored);
   const download = stored.log.downloads.find(({ number }) => String(number) === typed);
   if (!download)
     throw new UsageError(`There is no download "${typed}". To list them, run: ${formatUndo(stored)}`);
-  const log = isInForce(download) ? takeBackDownload(stored.log, download, new Date()) : stored.log;
+  const chapters = download.uploads.flatMap(({ works }) => works.map(({ chapter }) => chapter));
+  const columns = download.assignments.flat();
+  const request = { columns: [...columns, ...listChapterColumns(stored.policy, [...new Set(chapters)])] };
+  const log = isInForce(download)
+    ? takeBackDownload(withdrawMarks(stored, request), download, new Date())
+    : stored.log;
   // The download may have brought extensions and groups from the learning platform.
   const folder = readClassFolder(stored.path, stored.root, { log });
   await assertPointsPossible(folder);
@@ -44,7 +49,6 @@ export async function command(args: string[]): Promise<number> {
     console.log(
       "It has already been taken back. In case that was interrupted, the marks are computed again.",
     );
-  const columns = download.assignments.flat();
   if (values["dry-run"]) return await previewMarks(folder, columns, storeLog);
   storeLog(folder);
   console.log("It is taken back. To restore it, grade it again with the same options.\n");

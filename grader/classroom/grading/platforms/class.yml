@@ -38,8 +38,9 @@ jobs:
           GH_TOKEN: ${{ secrets.CLASS_TOKEN }}
           ORGANIZATION: ${{ vars.ORGANIZATION }}
         run: |
+          date -u +%FT%TZ > taken.txt
           course/grader/classroom/grading/platforms/collect-repositories.sh "$ORGANIZATION" "$PREFIX"
-          tar -cf submissions.tar "$PREFIX-submissions" "$PREFIX-pushes.csv"
+          tar -cf submissions.tar "$PREFIX-submissions" "$PREFIX-pushes.csv" taken.txt
       - uses: actions/upload-artifact@v7
         with: { name: submissions, path: submissions.tar, retention-days: 1 }
   shard:
@@ -80,7 +81,7 @@ jobs:
           echo "$CLASS_SECRET" > class/secret.txt
           tar -xf submissions.tar
           node course/grader/cli.mjs class grade "$PREFIX-submissions" --class=class --chapters="$CHAPTERS" \
-            --times="$PREFIX-pushes.csv" --shard="$SHARD" $REGRADE | tee log.txt
+            --times="$PREFIX-pushes.csv" --taken="$(cat taken.txt)" --shard="$SHARD" $REGRADE | tee log.txt
           grep -q "^Shard $SHARD is done" log.txt
           tar -cf shard.tar -C class gradebook
       - uses: actions/upload-artifact@v7

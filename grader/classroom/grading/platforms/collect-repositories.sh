@@ -17,8 +17,10 @@ while read -r name branch; do
   # Nothing is checked out, because intake reads the objects, and does so in a sandbox.
   [ -d "$clone" ] || gh repo clone "$organization/$name" "$clone" -- --no-checkout --quiet < /dev/null
   fetch() { git -C "$clone" -c credential.helper='!gh auth git-credential' fetch --quiet origin "$1" < /dev/null; }
-  fetch "refs/heads/$branch"
-  git -C "$clone" update-ref --no-deref HEAD FETCH_HEAD
+  # Only the default branch is graded, but work on another holds the mark. A branch that was deleted stays in the clone.
+  fetch "+refs/heads/*:refs/remotes/origin/*"
+  git -C "$clone" update-ref --no-deref HEAD "refs/remotes/origin/$branch"
+  git -C "$clone" symbolic-ref refs/remotes/origin/HEAD "refs/remotes/origin/$branch"
   # https://docs.github.com/en/rest/repos/repos#list-repository-activities
   pushes=$(gh api --paginate --method GET "repos/$organization/$name/activity" --raw-field "ref=refs/heads/$branch" \
     --raw-field direction=asc --raw-field per_page=100 \
