@@ -64,9 +64,9 @@ describeConfined("a file of times", () => {
   test("from last week holds this week's mark, and the repair that it would make punctual", async () => {
     const times = writeTimes("ada,2024-02-14 12:00");
     download("first", 15, first);
-    await grade("first", "--chapters=90", times);
+    await grade("first", "--chapters=90", times, "--taken=now");
     download("second", 25, { ...second, ...repaired });
-    const marks = await grade("second", "--chapters=91", times);
+    const marks = await grade("second", "--chapters=91", times, "--taken=now");
     expect([marks("90"), marks("91")]).toEqual(["ada held, bob 0", "ada held, bob 0"]);
     const corrected = await grade("second", "--chapters=91", writeTimes("ada,2024-02-23 12:00"));
     expect([corrected("90"), corrected("91")]).toEqual(["ada 5, bob 0", "ada 8, bob 0"]);
@@ -75,16 +75,14 @@ describeConfined("a file of times", () => {
   test("can't make work punctual that Canvas has marked as late", async () => {
     download("second", 25, { "ada_LATE_1_9_add.ts": source("91", "add", 10) });
     expect((await grade("second", "--chapters=91", writeTimes("ada,2024-02-14 12:00")))("91")).toBe(
-      "ada held, bob 0",
+      "ada held",
     );
   });
 
   test("dates a folder afterward, even if its files are older than that time", async () => {
     download("first", 15, repaired);
     await grade("first", "--chapters=90");
-    expect((await grade("first", "--chapters=90", writeTimes("ada,2024-02-15 09:30")))("90")).toBe(
-      "ada 9, bob 0",
-    );
+    expect((await grade("first", "--chapters=90", writeTimes("ada,2024-02-15 09:30")))("90")).toBe("ada 9");
   });
 });
 
@@ -119,7 +117,7 @@ describeConfined("a mark is held", () => {
   test("for an entry without an owner that arrives alone, even if a classmate has the same code", async () => {
     course.write("class/roster.csv", `${roster}\ncy,Cy,3`);
     download("first", 15, { ...first, "cy/90-counter/add.ts": source("90", "add", 10) });
-    await grade("first", "--chapters=90", "--on-time");
+    await grade("first", "--chapters=90", "--on-time", "--taken=now");
     download("second", 16, { "final/90-counter/add.ts": source("90", "add", 5) });
     expect((await grade("second", "--chapters=90", "--on-time"))("90")).toBe("ada 5, bob held, cy 10");
   });

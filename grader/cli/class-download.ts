@@ -66,7 +66,15 @@ export async function readDownload(
     jobs,
     onProgress: startIntakeProgress(),
   });
-  const contents = { ...filing, ...read, ...taken, isOnTime: flags["on-time"], isReassigned: flags.reassign };
+  const takenPaths = taken && hashJson(exports.map((path) => resolve(path)));
+  const contents = {
+    ...filing,
+    ...read,
+    ...taken,
+    takenPaths,
+    isOnTime: flags["on-time"],
+    isReassigned: flags.reassign,
+  };
   const source = toPrintable(formatNames(exports.map((path) => basename(resolve(path)))));
   const folder = readClassFolder(stored.path, root, {
     log: addDownload(stored.log, contents, source, new Date()),

@@ -53,6 +53,7 @@ class Instructor {
   readonly favored = new Set<string>();
   settings: Record<string, unknown> = {};
   weight = 1;
+  statesTaken = true;
   status: unknown;
   output = "";
 
@@ -103,7 +104,8 @@ class Instructor {
       writeDownload(join(scratch, `${one.week}-${one.day}`), this.term, one);
     const times = table ? [`--times=${save(table).times}`] : [];
     const chapters = `--chapters=${testWeeks[download.week]!.chapters}`;
-    await this.run(day, "grade", save(download).path, chapters, "--confirm-chapters", ...times);
+    const taken = this.statesTaken ? [`--taken=${toTestTime(download.day).toJSON()}`] : [];
+    await this.run(day, "grade", save(download).path, chapters, "--confirm-chapters", ...times, ...taken);
     if (!this.isRefused) this.graded.push(download);
   }
 
@@ -169,7 +171,7 @@ class Instructor {
     const hold = this.output.split(/held, and blank in the exports:\n/)[1]!.split("\n\n")[0]!;
     const add = (field: string, name: string) =>
       (this.settings[field] = [...((this.settings[field] as string[]) ?? []), name]);
-    const [, accepted] = /add "(\S+)" to "accept"/.exec(hold) ?? [];
+    const [, accepted] = /add "([^"]+)".* to "accept"/.exec(hold) ?? [];
     const [, stray] = /add "(\S+)": "LOGIN" to "owners"/.exec(hold) ?? [];
     const [, login, time] = /named (\w+), and grade that folder .* the time (\S+)\./.exec(hold) ?? [];
     if (/"deductsForLateness"|"hasGroups"/.test(hold)) return await this.answerQuestions();
@@ -177,9 +179,9 @@ class Instructor {
       const { student } = this.term.uploads.find(({ shownName }) => hold.includes(shownName))!;
       this.settings.owners = { ...this.settings.owners!, [stray]: student.login };
     } else if (accepted) add(this.judgeReading(hold), accepted);
-    else if (login) return await this.gradeReadableCopy(login, time!);
+    else if (login && !this.isMisplaced(login, time!)) return await this.gradeReadableCopy(login, time!);
     else if (!/setAside/.test(hold)) throw new Error(`The hold has no step:\n${hold}`);
-    else add("setAside", /add "(\S+)" to "setAside"/.exec(hold)![1]!);
+    else add("setAside", /add "([^"]+)".* to "setAside"/.exec(hold)![1]!);
     await this.run(lastDay, "grade");
   }
 
@@ -199,6 +201,14 @@ class Instructor {
       );
     if (gotWorse) this.favored.add(`${login} ${chapter === "92" ? 1 : 0}`);
     return "accept";
+  }
+
+  /** Late work for the first week that went into the second's assignment has nothing for that one, once it can be read. */
+  isMisplaced(login: string, time: string): boolean {
+    const upload = this.term.uploads.find(
+      ({ student, day }) => student.login === login && toTestTime(day).getTime() === Date.parse(time),
+    );
+    return upload?.week === 1 && upload.work[0]?.chapter !== "92" && /No work was found/.test(this.output);
   }
 
   async gradeReadableCopy(login: string, time: string) {
@@ -267,6 +277,7 @@ describeConfined("in a generated term", () => {
         // A stale table is revealed only by the download that it came with.
         const earlier = tables.filter(({ week }) => week === download.week);
         const table = drawItem(random, [download, download, null, ...earlier.slice(-2)]);
+        instructor.statesTaken = random.int(2) === 0;
         await instructor.grade(download, download.day + 0.01, table);
         if (instructor.isRefused) continue;
         if (table === download) tables.push(download);
@@ -338,6 +349,7 @@ describeConfined("in a generated term", () => {
       });
       const platform = drawItem(random, ["canvas", "moodle"] as const);
       const instructor = new Instructor({ platform, students, uploads });
+      instructor.statesTaken = false;
       await instructor.grade({ week: 0, day: 1.25 });
       instructor.expectTrueMarks(true);
       const remaining = drawOrder(random, students).slice(2);

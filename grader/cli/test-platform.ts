@@ -28,6 +28,8 @@ export interface TestStudent {
   readonly name: string;
   readonly id: number;
   readonly extensionDays: readonly number[];
+  /** Whether those days come from an override, which Moodle's worksheet doesn't show. */
+  readonly hasOverride?: boolean;
 }
 
 /** A source file, which says what it earns. */
@@ -165,7 +167,9 @@ function describeForMoodle(
     upload ? "Submitted for grading" : "No submission",
     upload && isShownLate(upload) && `${formatSpan(upload.day - dueDay + minute)} late`,
     !upload && day > dueDay && `Assignment is overdue by: ${formatSpan(day - dueDay + minute)}`,
-    (student.extensionDays[week] ?? 0) > 0 && `Extension granted until: ${formatTime(dueDay - minute)}`,
+    (student.extensionDays[week] ?? 0) > 0 &&
+      !student.hasOverride &&
+      `Extension granted until: ${formatTime(dueDay - minute)}`,
   ];
   return [
     `Participant ${getParticipantId(student, week)}`,

@@ -31,7 +31,7 @@ test("class exam writes an exam on real parts", () => {
   expect(stdout).toMatch(/03-leader-follower +67% +75% +03\.7\n/);
   expect(stdout).toMatch(/08-clocks +33% +25% +08\.2\n/);
   expect(stdout).toContain("Short answers are worth 4 points.");
-  const paper = readFileSync(join(folder, "reports/exams/midterm/version-B.html"), "utf8");
+  const paper = readFileSync(join(folder, "exams/midterm/version-B.html"), "utf8");
   expect(paper.match(/<article/g)).toHaveLength(2);
   expect(paper).not.toMatch(/<script|<link|url\(/);
   // A seed has many digits, and a replay string or a template's name has a slash.

@@ -42,7 +42,7 @@ test("one student's extension keeps nobody else's mark from the platform, and er
   expect(readColumn("moodle/exam.csv", 3)).toEqual(["exam", "9", "8"]);
   expect(explainOmittedRows(gradebook)).toEqual([
     expect.stringMatching(
-      /^01\+05.csv leaves out cy. Chapter 01: No download from after their deadline covers them/,
+      /^01\+05.csv leaves out cy. Chapter 01: They are pending, because they still had time/,
     ),
   ]);
   await update({}, scores, roster);

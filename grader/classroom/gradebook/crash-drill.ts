@@ -4,7 +4,6 @@ import { once } from "node:events";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import { Stream } from "#lib/random";
 import { findFreePort } from "#support/free-port.ts";
@@ -202,13 +201,5 @@ function runRedisCommand(port: number, ...args: string[]): string[] {
 function listActiveJobs(port: number): string[] {
   return runRedisCommand(port, "keys", "bull:*:active").flatMap((list) =>
     runRedisCommand(port, "lrange", list, "0", "-1").map((id) => list.replace(/active$/, id)),
-  );
-}
-
-// Usage: `npx tsx grader/classroom/gradebook/crash-drill.ts COUNT KILLS`, or `… COUNT queue`.
-if (import.meta.url === pathToFileURL(process.argv[1] ?? "").href) {
-  const [count, mode] = process.argv.slice(2);
-  console.log(
-    mode === "queue" ? await runQueueDrill(Number(count)) : await runKillDrill(Number(count), Number(mode)),
   );
 }

@@ -29,7 +29,9 @@ let output = "";
 
 /** Runs `class grade`, and returns its exit status with the exported marks of a chapter, as in "2: 10 held 0". */
 async function grade(args = "", number = "90"): Promise<string> {
-  const outcome = await course.run(`class grade --class=class ${args}`.trim());
+  const outcome = await course.run(
+    `class grade --class=class ${args && `${args.trim()} --taken=now`}`.trim(),
+  );
   output = outcome.output;
   const [, , ...rows] = course.read(`class/reports/canvas/${number}-counter.csv`).trim().split("\r\n");
   return `${outcome.status}: ${rows.map((row) => row.split(",")[5] || "held").join(" ")}`;
@@ -53,16 +55,16 @@ const canvasRow = (id: number, fileId: number, fields: object = {}) => ({
 });
 
 describeConfined("a held mark", () => {
-  test("is only a missing 0 if an entry has no owner, and is settled for good by setting that aside", async () => {
+  test("is any that an entry without an owner could raise, and is settled for good by setting that aside", async () => {
     course.upload("first", "ada", "90", half);
     course.upload("first", "bob", "90", full);
     expect(await collect("first")).toBe("0: 5 10 0");
     course.write("first/notes.pdf", "");
     expect(await collect("first")).toBe("0: 5 10 0");
     course.upload("first", "final", "90", full);
-    expect(await collect("first")).toBe("2: 5 10 held");
+    expect(await collect("first")).toBe("2: held 10 held");
     expect(output).toMatch(
-      /1 mark is held.*Assignment 90: cy\s+The entry final in .* counts\s+for\s+nobody/s,
+      /2 marks are held.*Assignment 90: ada and cy\s+The entry final in .* counts\s+for\s+nobody/s,
     );
     expect(course.read("class/reports/moodle/90-counter.csv")).toMatch(/^cy,,3,,"Your mark is pending/m);
     expect(course.read("class/reports/gradebook.csv")).toMatch(/^cy,Cy Chen,,3,,,,,held/m);
@@ -74,15 +76,6 @@ describeConfined("a held mark", () => {
     course.upload("second", "final", "90", full);
     expect(await grade("second --chapters=91 --on-time", "91")).toBe("0: 10 0 0");
     expect(output).not.toContain("Warnings");
-  });
-
-  test("is that of the student whose earlier code an entry without an owner continues", async () => {
-    const helpers = "function first() {}\nfunction second() {}\nfunction third() {}\n";
-    course.upload("first", "ada", "90", { "add.ts": helpers + half["add.ts"] });
-    for (const login of ["bob", "cy"]) course.upload("first", login, "90", half);
-    course.upload("first", "final", "90", { "add.ts": helpers + full["add.ts"] });
-    expect(await collect("first")).toBe("2: held 5 5");
-    expect(output).toMatch(/Assignment 90: ada\s+The entry final/);
   });
 
   test.runIf(inject("tier") === "full")(

@@ -17,7 +17,7 @@ import type { ClassFolder } from "../work/class-folder.ts";
 import { fileDownloads } from "../work/filed-downloads.ts";
 import { collectFacts } from "../work/platform-rows.ts";
 import { updateGradebook } from "./build-gradebook.ts";
-import { assertPointsPossible, assertTeamsUnchanged } from "./check-settings.ts";
+import { assertPointsPossible } from "./check-settings.ts";
 import { formatChange, formatMarksTable } from "./format-marks.ts";
 import { addTestDownload, listHolds, repeatTestDownloads } from "./test-class.ts";
 import { listWarnings } from "./warnings.ts";
@@ -123,6 +123,11 @@ async function update(days = 30, downloadsAgain = true) {
   };
 }
 
+async function acceptHolds() {
+  const { mark } = await update();
+  folder = { ...folder, policy: { ...folder.policy, accept: mark!.holds!.map(({ name }) => name!) } };
+}
+
 test.each<[string, [points: number, days: number | undefined][], number]>([
   ["exactly at the deadline", [[9, 0]], 18],
   ["in the next minute", [[9, 1 / 1440]], 16.2],
@@ -222,14 +227,25 @@ test("every change keeps the old mark and names its cause, and only its cause", 
   submit(10, 2, { code: "", suite: "v3" });
   expect((await update()).changes).toEqual([]);
   setPolicy({ late: { percentPerDay: 20 } });
-  await expectChange("16 → 12 (late policy changed)");
+  await expectChange("16 → none (held)");
+  await acceptHolds();
+  await expectChange("none → 12 (no longer held)");
   setPolicy({ chapters: { "01": { due: afterDue(1), points: 20 } } });
   await expectChange(`12 → 18 (deadline moved to ${afterDue(1)})`);
   setPolicy({ extensions: [{ for: "Ada", chapter: "01", due: afterDue(3), reason: "confidential" }] });
   await expectChange(`18 → 20 (extension until ${afterDue(3)})`);
   setPolicy({ ...folder.policy, overrides: [{ for: "ada", chapter: "01", points: 5, reason: "Copied." }] });
   await expectChange("20 → 5 (override: Copied.)");
-  expect((await update()).mark?.history.map(({ points }) => points)).toEqual([0, 8, 16, 12, 18, 20, 5]);
+  expect((await update()).mark?.history.map(({ points }) => points)).toEqual([
+    0,
+    8,
+    16,
+    undefined,
+    12,
+    18,
+    20,
+    5,
+  ]);
 });
 
 test("a team shares its work and extensions, and a member's override beats the team's", async () => {
@@ -253,18 +269,16 @@ test("a team shares its work and extensions, and a member's override beats the t
   expect((await update()).points).toEqual([10, 200, 0]);
 });
 
-test("changing teams keeps earlier marks, and an edit that would move them is refused", async () => {
+test("changing teams keeps earlier marks, and a mark that would fall for it is held", async () => {
   setRoster("login,name,team\nada,A,red\nbob,B,blue");
   submit(9, 0, { submitter: "red" });
   submit(2, 0, { submitter: "blue" });
   await update();
   setRoster("login,name,team,team 05\nada,A,red,blue\nbob,B,blue,");
-  assertTeamsUnchanged(folder);
   submit(7, 1, { submitter: "blue", chapter: second });
   expect(await update()).toMatchObject({ points: [18, 14, 4, 14], changes: [] });
   setRoster("login,name,team\nada,A,blue\nbob,B,blue");
-  expect(() => assertTeamsUnchanged(folder)).toThrow("ada: chapter 01 was submitted by red, not by blue");
-  expect((await update()).changes).toEqual(["ada, assignment 01: 18 → 4 (work reassigned from red to blue)"]);
+  expect((await update()).changes).toEqual(["ada, assignment 01: 18 → none (held)"]);
 });
 
 test("a student who drops leaves the gradebook, and returns with their marks and history", async () => {
@@ -361,7 +375,8 @@ test("a draft counts unless the policy ignores drafts, until it is submitted", a
   submit(9, -1, { status: "draft" });
   expect((await update()).points).toEqual([18]);
   setPolicy({ drafts: "ignore" });
-  expect((await update()).changes).toEqual(["ada, assignment 01: 18 → 0 (drafts no longer count)"]);
+  await acceptHolds();
+  expect((await update()).points).toEqual([0]);
   submit(9, -0.5, { status: "submitted" });
   expect((await update()).changes).toEqual(["ada, assignment 01: 0 → 18 (new submission)"]);
 });

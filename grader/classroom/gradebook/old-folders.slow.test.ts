@@ -14,11 +14,12 @@ import { mergeResults } from "../grading/merge.ts";
 import { runJob } from "../grading/run-job.ts";
 import { TestClass } from "../grading/test-class.ts";
 import { writeReports } from "../reports/write-reports.ts";
+import { emptyTable } from "../store/download.ts";
 import { GradebookStore } from "../store/store.ts";
 import { readGradebook, updateGradebook } from "./build-gradebook.ts";
 import { formatChange } from "./format-marks.ts";
 import { migrateFolder, saveLog } from "./migrate.ts";
-import { listHolds } from "./test-class.ts";
+import { addTestDownload, listHolds } from "./test-class.ts";
 
 const course = new TestClass({ chapters: { 90: {}, 91: {}, 92: {} } }, "login,name\nada,Ada");
 const path = join(course.path, "class");
@@ -76,6 +77,9 @@ describe.each(releases)("a folder from release %s", (release) => {
       marks.flatMap(({ holds = [] }) => holds.map(({ name }) => name)),
     );
     course.setPolicy({ ...policy, setAside: [...(policy.setAside ?? []), ...names] });
+    // An old download says nothing about what it lacks.
+    for (const columns of [["90-counter", "91-counter"], ["92-counter"]])
+      addTestDownload(path, columns, new Date(), undefined, { uploads: [], table: emptyTable });
     expect(await readMarks()).toEqual([
       "ada 30 15",
       "bob 27 10",
@@ -88,6 +92,29 @@ describe.each(releases)("a folder from release %s", (release) => {
       100, 79.33, 53.33, 10, 76, 80,
     ]);
   });
+});
+
+test("a 0 for an upload that release 2.3 didn't keep waits for a new download, even if that upload is set aside", async () => {
+  open("2.3.0");
+  const { rows } = (await updateGradebook(course.folder)).gradebook;
+  const setAside = rows[4]!.marks[2]!.holds!.map(({ name }) => name!);
+  course.setPolicy({ ...JSON.parse(course.read("class/class.json")), setAside });
+  expect((await readGradebook(course.folder)).rows[4]?.marks[2]?.status).toBe("pending");
+});
+
+test("a folder from 2.4 keeps its teams and its rubric, even if both changed before it was first opened", async () => {
+  open("2.4.0");
+  const exported = readExported();
+  const rubric = "course/grader/suites/90-counter/rubric.ts";
+  const original = course.read(rubric);
+  onTestFinished(() => course.write(rubric, original));
+  course.write(rubric, original.replace("points: 10", "points: 4"));
+  course.write("class/roster.csv", course.read("class/roster.csv").replace("4,Lab 1,", "4,Lab 1,red"));
+  course.write("class/reports/exams/midterm/key.html", "The key");
+  writeReports((await updateGradebook(course.folder)).gradebook);
+  expect(readExported()).toEqual(exported);
+  removePath(join(path, "reports"));
+  expect(course.read("class/exams/midterm/key.html")).toBe("The key");
 });
 
 test("a migration that stops at any write ends like one that doesn't, with the Windows-1252 files converted and kept", async () => {
@@ -125,11 +152,11 @@ test("the first changes to a folder from 2.1 are measured against the files that
   open("2.1");
   course.write(
     "class/class.json",
-    course.read("class/class.json").replace('"percentPerDay": 10', '"percentPerDay": 20'),
+    course.read("class/class.json").replace('"percentPerDay": 10', '"percentPerDay": 5'),
   );
   expect(
     (await updateGradebook(course.folder)).changes.map((change) => formatChange(change).split(" (")[0]),
-  ).toEqual(["bob, assignment 90+91: 27 → 24", "bob, total: 79.33 → 75.33"]);
+  ).toEqual(["bob, assignment 90+91: 27 → 28.5", "bob, total: 79.33 → 81.33"]);
 });
 
 test.each(["2.1", "2.3.0"])("a download that release %s graded can be taken back", async (release) => {
@@ -177,7 +204,7 @@ test.each(["grade --class=class", "undo 1 --class=class", "merge class --class=c
   "class %s refuses a folder from a later release, and leaves it untouched",
   async (args) => {
     open("2.2.1");
-    course.write("class/gradebook/format.json", '{ "version": 4 }');
+    course.write("class/gradebook/format.json", '{ "version": 5 }');
     course.write("class/class.json", '{ "aFieldOfThatRelease": true }');
     const before = readFiles();
     const { status, output } = await course.run(`class ${args}`);

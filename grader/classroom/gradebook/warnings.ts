@@ -60,14 +60,14 @@ function listKeptPlaces({ folder: { log, policy }, rows }: Gradebook): string[] 
     const isNews = status === "held" || describe(before) !== today;
     return isNews && describe(findPlace(student, column) ?? readPlace(student, column)) !== today;
   };
-  return rows.flatMap(({ student, marks }) => {
-    const keys = marks.filter((mark) => isKept(student, mark)).map(({ column }) => getColumnKey(column));
-    if (keys.length === 0) return [];
-    return (
-      `${student.login} keeps their earlier section and team for ${joinWords(keys)}. ` +
-      `If those were a mistake, add --reassign --only=${student.login}.`
-    );
-  });
+  const logins = rows.flatMap(({ student, marks }) =>
+    marks.some((mark) => isKept(student, mark)) ? student.login : [],
+  );
+  if (logins.length === 0) return [];
+  return [
+    `The assignments that were exported keep the earlier sections and teams of ${joinWords(logins)}. ` +
+      "If those were a mistake, add --reassign, with --chapters or --only to limit it.",
+  ];
 }
 
 /** Names the work that a student did, but that the policy leaves out of their total. */

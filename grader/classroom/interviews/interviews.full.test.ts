@@ -59,7 +59,7 @@ test.skipIf(checkSandboxSupport() !== undefined)(
 describeConfined("class interview", () => {
   const scratch = createTestFolder();
   const folder = join(scratch, "class");
-  const pages = join(folder, "reports/interviews", chapter);
+  const pages = join(folder, "interviews", chapter);
   const run = (command: string, ...args: string[]) =>
     waitForCommand(
       new Subprocess(process.execPath, [

@@ -86,7 +86,7 @@ function scalePart({ rubric }: GradebookColumn, report: PartReport): PartReport 
   const kept = rubric?.find(({ part }) => part === report.part);
   if (!kept) return [];
   const points = roundPoints((report.points * kept.points) / (report.maxPoints || 1));
-  return { ...report, points, maxPoints: kept.points, stretch: Boolean(kept.stretch) };
+  return { ...report, points, maxPoints: kept.points, stretch: kept.stretch };
 }
 
 function sumAssignedParts(chapter: string, parts: readonly PartReport[]): ChapterReport {

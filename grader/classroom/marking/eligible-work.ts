@@ -38,8 +38,10 @@ export function selectEligibleWork(
 ): EligibleWork {
   // Each installment has its own attempts, or an early week could use up those of a later one.
   const allowed = work.submissions.filter(({ attemptsOf, version }) => {
-    const rivals = work.submissions.filter((one) => [attemptsOf || work.column, ""].includes(one.attemptsOf));
-    return !maxAttempts || listFirstAttempts(rivals, maxAttempts).has(version?.code);
+    const isRival = (one: Submission) => [attemptsOf || work.column, ""].includes(one.attemptsOf);
+    return (
+      !maxAttempts || listFirstAttempts(work.submissions.filter(isRival), maxAttempts).has(version?.code)
+    );
   });
   return {
     ...work,
@@ -51,8 +53,9 @@ export function selectEligibleWork(
       result: submission.version && store.readResult(submission.version),
       daysLate: submission.statedDaysLate ?? countDaysLate(submission.submittedAt, work),
     })),
-    excessCount: work.submissions.filter((one) => one.attemptsOf === work.column && !allowed.includes(one))
-      .length,
+    excessCount: work.submissions.filter(
+      (one) => (one.attemptsOf || work.column) === work.column && !allowed.includes(one),
+    ).length,
   };
 }
 
@@ -64,10 +67,14 @@ function listFirstAttempts(all: readonly Submission[], maxAttempts: number): Set
   const attempts = new Set<string>();
   const codes = new Set<string | undefined>();
   const inOrder = all.toSorted((a, b) => Date.parse(a.receivedAt) - Date.parse(b.receivedAt));
-  for (const { version, receivedAt, attemptsOf } of inOrder) {
-    if (codes.has(version?.code) || (attempts.size >= maxAttempts && !attempts.has(receivedAt))) continue;
-    if (attemptsOf) attempts.add(receivedAt);
+  const times = new Set<string | undefined>();
+  for (const { version, receivedAt, submittedAt, attemptsOf } of inOrder) {
+    // A copy that the instructor has repaired has the time of the original.
+    const isKnown = codes.has(version?.code) || (submittedAt !== undefined && times.has(submittedAt));
+    if (!isKnown && attempts.size >= maxAttempts && !attempts.has(receivedAt)) continue;
+    if (!isKnown && attemptsOf) attempts.add(receivedAt);
     codes.add(version?.code);
+    times.add(submittedAt);
   }
   return codes;
 }

@@ -111,7 +111,6 @@ function markTerm({ zone, chapters, teams, late, submissions, extensions }: Term
     version: { chapter: numbers[chapter]!, folder: `${i}`, code: `${i}` },
     origin: { platform: "folder" as const, entries: [] },
     submittedAt: toTime(timeMs),
-    takenAt: "",
     receivedAt: "",
     isForOtherColumn: false,
     attemptsOf: numbers[chapter]!,
@@ -126,7 +125,14 @@ function markTerm({ zone, chapters, teams, late, submissions, extensions }: Term
         due: getDeadline(policy, submitter, column),
         extension: findExtension(policy, submitter, column),
       };
-      const work = { ...deadline, column, submitter, submissions: own, checkedMs: Infinity };
+      const work = {
+        ...deadline,
+        column,
+        submitter,
+        submissions: own,
+        timeZone: undefined,
+        checkedMs: Infinity,
+      };
       return [submitter.name, { work: { ...work, remarks: noRemarks }, doubts: [] }];
     });
   const store: MarkSource = {

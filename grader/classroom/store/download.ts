@@ -21,9 +21,10 @@ export interface DownloadContents {
   /** The entries that can't be anyone's work, such as hidden files, each with the reason. */
   readonly skipped: readonly { readonly entry: string; readonly reason: string }[];
   readonly table: DownloadTable;
-  /** The value of `--taken`, and the class's time zone if it was read in that. */
+  /** The value of `--taken`, the class's time zone if it was read in that, and a hash of the paths that it was said of. */
   readonly takenMs?: number | undefined;
   readonly takenZone?: string | undefined;
+  readonly takenPaths?: string | undefined;
   /** The value of `--on-time`. */
   readonly isOnTime?: boolean | undefined;
   /** The value of `--reassign`. */

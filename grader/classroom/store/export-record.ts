@@ -15,7 +15,7 @@ export interface ExportRecord {
 export const noExports: ExportRecord = { columns: {}, students: [] };
 
 /** What a part is out of, and whether it is optional by default. */
-export type PartWorth = Pick<PartRubric, "part" | "points" | "stretch">;
+export type PartWorth = Pick<PartRubric, "part" | "points"> & { readonly stretch: boolean };
 
 /** The facts about a column. One that is missing is taken from the present settings. */
 export interface ColumnFacts {

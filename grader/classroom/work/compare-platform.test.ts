@@ -49,7 +49,6 @@ function compare(
       columnCount: 1,
       uploads: [],
       skipped: [],
-      modifiedMs: 0,
       form: "zip" as const,
     };
     return addDownload(log, { ...contents, table: readTimes(options, slug) }, "download", new Date());

@@ -15,7 +15,7 @@ import {
   offerAccepting,
   type Submission,
 } from "./column-work.ts";
-import { overlaps } from "./filed-downloads.ts";
+import { type FiledDownload, overlaps } from "./filed-downloads.ts";
 import {
   type DatedUpload,
   getClassDueMs,
@@ -195,11 +195,13 @@ function isReadableCopy(
     if (countDaysLate(submittedAt, scope) > 0 && original.punctuality) return false;
   } else if (Math.abs(copy.timeMs - original.timeMs) >= minuteMs) return false;
   // Work that we had before the damaged upload is an earlier version of it, even if it is graded again.
-  const findFirstNumber = (upload: Upload) =>
-    Math.min(...all.filter((other) => isSameUpload(other, upload)).map(({ download }) => download.number));
-  const isOlder = (copy.download.takenMs ?? Infinity) < (original.download.takenMs ?? 0);
-  const isSameFiles = String(copy.entries) === String(original.entries) && copy.hash === original.hash;
-  return isSameFiles || (findFirstNumber(copy) > findFirstNumber(original) && !isOlder);
+  const listDownloads = (upload: Upload) =>
+    all.filter((other) => isSameUpload(other, upload)).map(({ download }) => download);
+  const isBefore = ({ number, takenMs = Infinity }: FiledDownload) =>
+    listDownloads(original).every(
+      (other) => number < other.number || (other.takenMs && takenMs < other.takenByMs),
+    );
+  return !listDownloads(copy).some(isBefore);
 }
 
 const timeSources = {

@@ -34,10 +34,10 @@ export function findNewestMs({ moodle, canvas, records, gradescope }: DownloadTa
   );
 }
 
-/** Returns the downloads in force, oldest first as far as that is known. Each has the last `--taken` that its files were passed with. */
+/** Returns the downloads in force, oldest first as far as that is known. Each has the last `--taken` that the same files at the same path were passed with. */
 function listInForce({ downloads }: DownloadLog): (StoredDownload & { readonly takenByMs: number })[] {
-  const byFiles = Map.groupBy(downloads.filter(isInForce), ({ source, uploads }) =>
-    hashJson([source, uploads.map(({ entries, hash }) => [entries, hash])]),
+  const byFiles = Map.groupBy(downloads.filter(isInForce), ({ id, takenPaths = id, uploads }) =>
+    hashJson([takenPaths, uploads.map(({ entries, hash }) => [entries, hash])]),
   );
   const dated = [...byFiles.values()].flatMap((same) => {
     const byPassing = same.toSorted((a, b) => Date.parse(a.passedAt) - Date.parse(b.passedAt));
