@@ -7,7 +7,7 @@ import { setTimeout } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { Stream } from "#lib/random";
 import { findFreePort } from "#support/free-port.ts";
-import { readOutputSync, runProcessSync, Subprocess } from "#support/subprocess.ts";
+import { runProcessSync, Subprocess } from "#support/subprocess.ts";
 import { sampleWork, TestClass, waitForCommand } from "../grading/test-class.ts";
 import { identifyFiles, mapFiles } from "../store/hash.ts";
 import { GradebookStore } from "../store/store.ts";
@@ -151,16 +151,8 @@ export async function runKillDrill(count: number, killsPerCommand: number): Prom
   }
 }
 
-/** The result of a drill with a queue. */
-export interface QueueDrillResult extends DrillResult {
-  /** The number of submissions that the two machines were grading at the time of the kill. */
-  readonly activeJobCount: number;
-  /** The time from the kill until all of those submissions had results. */
-  readonly recoverySeconds: number;
-}
-
 /** Grades `count` submissions on two machines sharing a Redis queue, and kills one of them halfway through. */
-export async function runQueueDrill(count: number): Promise<QueueDrillResult> {
+export async function runQueueDrill(count: number): Promise<DrillResult> {
   const drill = new DrillClass(count);
   const port = await findFreePort();
   const options = ["--port", String(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"];
@@ -177,29 +169,12 @@ export async function runQueueDrill(count: number): Promise<QueueDrillResult> {
     while (drill.pollResults() < count / 2 && grader.isRunning) await setTimeout(200);
     const kills = Number(worker.isRunning);
     await worker.kill();
-    const killedAtMs = performance.now();
-    const activeJobKeys = listActiveJobs(port);
-    // A job is removed from Redis once its result is on disk.
-    while (activeJobKeys.some((job) => runRedisCommand(port, "keys", job).length > 0) && grader.isRunning)
-      await setTimeout(200);
-    const recoverySeconds = (performance.now() - killedAtMs) / 1000;
     const { status, output } = await exited;
     const defects = status === 0 ? await drill.listDefects() : [output];
-    return { kills, defects, activeJobCount: activeJobKeys.length, recoverySeconds };
+    return { kills, defects };
   } finally {
     await worker.kill();
     await redis.kill();
     drill.close();
   }
-}
-
-function runRedisCommand(port: number, ...args: string[]): string[] {
-  return readOutputSync("redis-cli", ["-p", String(port), ...args]).match(/.+/g) ?? [];
-}
-
-/** Returns the Redis keys of the jobs that are in progress. */
-function listActiveJobs(port: number): string[] {
-  return runRedisCommand(port, "keys", "bull:*:active").flatMap((list) =>
-    runRedisCommand(port, "lrange", list, "0", "-1").map((id) => list.replace(/active$/, id)),
-  );
 }

@@ -1,6 +1,6 @@
 /* Each way in which work can go uncounted, through the command. ../../cli/generated-terms.slow.test.ts combines them at random. */
 
-import { cpSync, renameSync } from "node:fs";
+import { cpSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeEach, expect, inject, test } from "vitest";
 import { removePath } from "#support/move-file.ts";
@@ -174,6 +174,38 @@ describeConfined("a held mark", () => {
     expect(await grade("first --chapters=91")).toBe("0: 10 0 0");
   });
 
+  test.each([
+    [
+      "changed again after the deadline",
+      () => commitAt(21, "90", { "add.ts": `${full["add.ts"]}// Tidied.` }),
+    ],
+    [
+      "merged after the deadline",
+      () =>
+        [
+          ["checkout", "main"],
+          ["merge", "--no-ff", "--no-edit", "dev"],
+        ].map((args) => gitAt(21, ...args)),
+    ],
+  ])("waits for punctual work on a branch that was %s", async (_, change) => {
+    commitAt(12, "90", half);
+    gitAt(12, "checkout", "-b", "dev");
+    commitAt(13, "90", full);
+    change();
+    gitAt(21, "checkout", "main");
+    expect(await collect("first", "")).toBe("2: held 0 0");
+  });
+
+  test("waits for a file that can't load because it isn't UTF-8, until a converted copy is graded", async () => {
+    const text = `const clé = 1;\n${half["add.ts"]}`;
+    course.upload("first", "ada", "90", half);
+    writeFileSync(join(course.path, "first/ada/exercises/90-counter/add.ts"), text, "latin1");
+    expect(await collect("first")).toBe("2: held 0 0");
+    expect(output).toMatch(/add\.ts can't load, because it isn't saved as UTF-8/);
+    course.upload("second", "ada", "90", { "add.ts": text });
+    expect(await collect("second/ada")).toBe("0: 5 0 0");
+  });
+
   test("isn't needed to keep the penalty for a late push when a later week is graded by commit dates", async () => {
     course.write("times.csv", `login,commit,time\nada,${commitAt(13, "90", full)},2024-02-16 12:00`);
     expect(await collect("first", "--times=times.csv")).toBe("0: 8 0 0");
@@ -202,6 +234,7 @@ describeConfined("a held mark", () => {
       `login,commit,time\nada,${older},2024-02-13 12:00\nada,${commit({ "add.ts": `${half["add.ts"]}// More.` })},2024-02-14 12:00`,
     );
     expect(await collect("second", "--times=times.csv")).toBe("2: held 0 0");
+    expect(output).not.toContain("setAside");
     expect(await collect("first", "--times=times.csv")).toBe("0: 5 0 0");
   });
 

@@ -103,10 +103,10 @@ function recordOldExports(folder: ClassFolder, marks: readonly OldMark[]): Expor
   const students = [...roster.students, ...roster.dropped].map((student) => {
     const isOwn = ({ login }: { login: string }) => isSameName(login, student.login);
     const places = [...byColumn].map(([column, all]) => {
-      const { submitter, counted } = all.find(isOwn)?.basis ?? {};
+      const { submitter } = all.find(isOwn)?.basis ?? {};
       const team =
         submitter && !isOwn({ login: submitter }) && !groups.includes(submitter) ? submitter : undefined;
-      return [getColumnKey(column), { ...readPlace(student, column), ...(counted && { team }) }];
+      return [getColumnKey(column), { ...readPlace(student, column), ...(submitter && { team }) }];
     });
     const standing = cells
       .filter((cell) => isOwn(cell) && typeof cell.mark?.points === "number")

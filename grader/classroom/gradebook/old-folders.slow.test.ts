@@ -16,6 +16,7 @@ import { TestClass } from "../grading/test-class.ts";
 import { writeReports } from "../reports/write-reports.ts";
 import { emptyTable } from "../store/download.ts";
 import { GradebookStore } from "../store/store.ts";
+import { collectClassWork } from "../work/class-work.ts";
 import { readGradebook, updateGradebook } from "./build-gradebook.ts";
 import { formatChange } from "./format-marks.ts";
 import { migrateFolder, saveLog } from "./migrate.ts";
@@ -115,6 +116,32 @@ test("a folder from 2.4 keeps its teams and its rubric, even if both changed bef
   expect(readExported()).toEqual(exported);
   removePath(join(path, "reports"));
   expect(course.read("class/exams/midterm/key.html")).toBe("The key");
+});
+
+describe("work on another week's chapter that release 2.3 found in an upload", () => {
+  /** Opens the folder with an edit to its intakes, and returns its rows. */
+  async function migrate(edit: (intakes: { uploads: { submitter: string }[] }[]) => void) {
+    open("2.3.0");
+    const intakes = JSON.parse(course.read("class/gradebook/intakes.json"));
+    edit(intakes);
+    course.write("class/gradebook/intakes.json", JSON.stringify(intakes));
+    return (await updateGradebook(course.folder)).gradebook.rows;
+  }
+
+  test("gives the earlier week's feedback no ID of the later one", async () => {
+    const uncollected = [{ chapter: "90-counter", entries: ["Ada_21_assignsubmission_file"] }];
+    const [ada] = await migrate((intakes) => Object.assign(intakes[2]!.uploads[0]!, { uncollected }));
+    expect(ada!.marks[0]!.uploads.flat().join()).not.toContain("assignsubmission");
+    expect(ada!.marks[0]!.rejections).toEqual([]);
+  });
+
+  test("raises no doubt about a student who looked ahead, and handed that week in later", async () => {
+    const uncollected = [{ chapter: "92-counter", entries: ["bob_2_9_work.zip"] }];
+    await migrate((intakes) =>
+      Object.assign(intakes[0]!.uploads.find(({ submitter }) => submitter === "bob")!, { uncollected }),
+    );
+    expect(collectClassWork(course.folder).get("92-counter")!.get("bob")!.doubts).toEqual([]);
+  });
 });
 
 test("a migration that stops at any write ends like one that doesn't, with the Windows-1252 files converted and kept", async () => {

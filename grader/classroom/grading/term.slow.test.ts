@@ -40,12 +40,12 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
 
   term.upload("week1", "ada", "91", { ...offByOne, ...counter });
   term.upload("week1", "cy", "91", { ...counter, "counter (1).ts": "// Newer.", "add.js": "" });
-  const dryRun = await gradeClass("week1 --chapters=91 --on-time --dry-run");
+  const dryRun = await gradeClass("week1 --chapters=91 --on-time --taken=now --dry-run");
   const wrongChapter = await term.run("class grade week1 --class=class --chapters=92 --on-time");
   expect(dryRun).toMatch(/2 taken.*3 marks would change:.*ada, assignment 91: none → 20/s);
   expect(wrongChapter).toEqual({ status: 2, output: expect.stringContaining("Nothing was stored") });
   expect(existsSync(join(term.path, "class/gradebook"))).toBe(false);
-  let output = await gradeClass("week1 --chapters=91 --on-time");
+  let output = await gradeClass("week1 --chapters=91 --on-time --taken=now");
   expect(output).toMatch(/^ada +20\nbob +0 +missing\ncy +10$/m);
   expect(term.read("class/reports/91-counter/feedback/cy/91-feedback.html")).toMatch(
     /Ignored \S*counter \(1\)\.ts.*Ignored \S*add\.js/,
@@ -57,7 +57,7 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   term.upload("week2", "ada", "92", add);
   const times = ["login,chapter,time", "bob,91,2024-02-03T10:00:00Z", "ada,,2024-03-01T22:59:20Z"];
   term.write("times.csv", times.join("\n"));
-  output = await gradeClass("week2 --chapters=91,92 --times=times.csv");
+  output = await gradeClass("week2 --chapters=91,92 --times=times.csv --taken=now");
   expect(output).toContain("Chapter 92: add.ts; 2024-03-01T23:59:20+01:00 from");
   expect(output).toContain("1 earlier mark changed:\n  bob, assignment 91: 0 → 16 (new submission)\n");
   expect(output).toMatch(/^ada +20 +10$/m);

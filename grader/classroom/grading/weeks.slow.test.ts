@@ -37,13 +37,15 @@ describeConfined("a chapter in two installments", () => {
     expect((await course.run("class grade week1 --class=class --chapters=91")).output).toContain(
       "as in --chapters=91a",
     );
-    expect(await grade("week1 --chapters=91a")).toMatch(/^ada +10\nbob +0 +missing$/m);
+    expect(await grade("week1 --chapters=91a --taken=now")).toMatch(/^ada +10\nbob +0 +missing$/m);
     expect(existsSync(join(course.path, "class/reports/canvas/91b-counter.csv"))).toBe(false);
     expect(await grade("week2 --chapters=91b", 2)).toMatch(
-      /^ada +10 +5\nbob +- +0 +91a: held$.*Assignment 91a: bob.*--times/ms,
+      /^ada +10 +5\nbob +- +- +91a: held; 91b: held$.*Assignment 91a: bob.*--times/ms,
     );
     course.write("times.csv", "login,time\nbob,2024-02-03T12:00:00Z");
-    expect(await grade("week2 --chapters=91b --times=times.csv")).toContain("bob, assignment 91a: none → 8");
+    expect(await grade("week2 --chapters=91b --times=times.csv", 2)).toContain(
+      "bob, assignment 91a: none → 8",
+    );
     const listRecipients = (key: string) => [
       ...new Set(course.read(`class/reports/${key}-counter/canvas-feedback.zip`).match(/[a-z]{3}_\d_\d\d/g)),
     ];

@@ -26,7 +26,7 @@ describeConfined("a download for another deadline", () => {
     course.upload("week1", "ada", "90", add);
     course.upload("week2", "ada", "91", { ...add, ...counter });
     course.upload("week2", "ada", "92", add);
-    await run("grade week1 --chapters=90,91a --on-time");
+    await run("grade week1 --chapters=90,91a --on-time --taken=now");
     const exported = readExport();
 
     let before = readClass();
