@@ -57,10 +57,14 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   term.upload("week2", "ada", "92", add);
   const times = ["login,chapter,time", "bob,91,2024-02-03T10:00:00Z", "ada,,2024-03-01T22:59:20Z"];
   term.write("times.csv", times.join("\n"));
-  output = await gradeClass("week2 --chapters=91,92 --times=times.csv --taken=now");
+  output = await gradeClass("week2 --chapters=91,92 --times=times.csv --taken=now", 2);
+  expect(output).toMatch(/Assignment 92: bob\s.*No work was found for this assignment/);
   expect(output).toContain("Chapter 92: add.ts; 2024-03-01T23:59:20+01:00 from");
   expect(output).toContain("1 earlier mark changed:\n  bob, assignment 91: 0 → 16 (new submission)\n");
   expect(output).toMatch(/^ada +20 +10$/m);
+
+  const setAside = [/"(bob#\w+)" to "setAside"/.exec(output)![1]!];
+  term.setPolicy({ ...policy, setAside });
 
   term.upload("week3", "red", "93", { ...add, ...counter });
   term.upload("week3", "cy", "93", add);
