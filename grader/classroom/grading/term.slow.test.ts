@@ -83,6 +83,7 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
   );
   term.setPolicy({
     ...policy,
+    setAside,
     extensions: [{ for: "bob", chapter: "91", due: "2024-02-04T12:00:00Z" }],
     overrides: [{ for: "cy", chapter: "92", points: 7.5, reason: "Oral exam." }],
   });
