@@ -117,7 +117,7 @@ export function findHolds(
   doubts: readonly ColumnDoubt[],
   freeDays: number,
 ) {
-  const holds = new Map<string, ColumnDoubt[]>();
+  const holds = new Map<string, MarkHold[]>();
   const ungraded: WorkVersion[] = [];
   const examine = (some: readonly ColumnDoubt[], isCombined: boolean) => {
     const works = own.works.map((work) =>
@@ -130,7 +130,10 @@ export function findHolds(
     );
     const changed = readings.flatMap((reading) => listChangedColumns(own.counted, own.mark(reading), some));
     const held = [...new Set(changed)].filter((column) => !isCombined || !holds.has(column));
-    for (const column of held) holds.getOrInsert(column, []).push(...some);
+    // If the grader failed on another reading, nobody can say yet whether that matters.
+    const failed = added.filter(({ version }) => version && store.readResult(version)?.parts.length === 0);
+    const reasons = failed[0] ? failed.map((one) => explainUngraded(store, one)) : some;
+    for (const column of held) holds.getOrInsert(column, []).push(...reasons);
     for (const submission of held.length > 0 ? added : [])
       if (submission.version?.folder && !isGraded(store, submission)) ungraded.push(submission.version);
     return held.length > 0;

@@ -73,9 +73,9 @@ export interface AssignmentMark extends MarkOverrides {
  * The state of a student's work on a column, before any override or excusal. Those also end a hold.
  *
  * - `graded`: a submission counts.
- * - `missing`: the platform or the instructor has stated that there was no work on it by the deadline. This earns 0.
+ * - `missing`: the platform or the instructor has stated that no work met the deadline. This earns 0.
  * - `pending`: we have no work on it, and no such statement. There is no mark.
- * - `held`: a doubt would change the mark (see holds.ts), or it would fall unasked (see falls.ts). There is no mark, which is not the same as 0.
+ * - `held`: a doubt would change the mark (holds.ts), or it would fall unasked (falls.ts). There is no mark, which is not the same as 0.
  */
 export type MarkStatus = "graded" | "missing" | "pending" | "held";
 

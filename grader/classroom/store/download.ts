@@ -69,11 +69,11 @@ export interface StoredUpload {
   readonly notes: readonly EntryNote[];
   /** For a checkout: the time of its newest version, and whether pushes dated its versions. */
   readonly checkout?: { readonly newestMs: number; readonly hasPushes: boolean };
-  readonly known?: KnownFacts;
+  readonly known?: KnownUpload;
 }
 
 /** What is known about an upload from an earlier release, in place of what its name and its download would say. */
-export interface KnownFacts {
+export interface KnownUpload {
   /** The submitter whom it was read for, and the only column that it concerns, unless it had no owner. */
   readonly owner: string | undefined;
   readonly column?: string;

@@ -19,7 +19,10 @@ export interface PinnedUpload {
 export type OldUpload = StoredUpload & { readonly pinned?: PinnedUpload };
 
 /** Returns a download whose uploads have today's format. */
-export function convertOldUploads(download: StoredDownload): StoredDownload {
+export function convertOldUploads({
+  modifiedMs,
+  ...download
+}: StoredDownload & { modifiedMs?: number }): StoredDownload {
   const uploads = download.uploads.map(({ pinned, ...upload }: OldUpload): StoredUpload => {
     if (!pinned) return upload;
     const { submittedAt, platform, isDraft, due, ...rest } = pinned;
@@ -36,5 +39,10 @@ export function convertOldUploads(download: StoredDownload): StoredDownload {
     const works = upload.works.map((work) => ({ ...work, id: basename(work.folder) }));
     return { ...upload, works, known: { ...rest, identity, isOnTime: !isLost, isLost, chosenFor } };
   });
-  return { ...download, uploads };
+  // Release 2.4 told by this time whether two values of `--taken` were about the same files.
+  return {
+    ...download,
+    uploads,
+    ...(modifiedMs !== undefined && { takenPaths: `${download.source} ${modifiedMs}` }),
+  };
 }

@@ -34,7 +34,7 @@ export function findNewestMs({ moodle, canvas, records, gradescope }: DownloadTa
   );
 }
 
-/** Returns the downloads in force, oldest first as far as that is known. Each has the last `--taken` that the same files at the same path were passed with. */
+/** Returns the downloads in force, oldest first as far as that is known. For the same files and path, the last `--taken` counts. */
 function listInForce({ downloads }: DownloadLog): (StoredDownload & { readonly takenByMs: number })[] {
   const byFiles = Map.groupBy(downloads.filter(isInForce), ({ id, takenPaths = id, uploads }) =>
     hashJson([takenPaths, uploads.map(({ entries, hash }) => [entries, hash])]),

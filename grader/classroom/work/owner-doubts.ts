@@ -11,6 +11,7 @@ import {
   nameDoubt,
   narrowName,
   noRemarks,
+  type Submission,
 } from "./column-work.ts";
 import { readContents } from "./content-doubts.ts";
 import { findCanvasRows } from "./platform-facts.ts";
@@ -49,20 +50,18 @@ function mayBeGroups({ identity: { canvasName }, owner }: Upload): boolean {
   return !owner.members.some(({ login, name }) => isOwnName(listWords(name)) || isOwnName(listWords(login)));
 }
 
-/** Returns the reading in which some uploads are a submitter's, with all that they might hold, alone or together with their `own`. */
-function adopt(scope: WorkScope, uploads: readonly Upload[], own: readonly Upload[] = []): Doubt["apply"] {
+/** Returns all the submissions that some uploads might hold if they were a submitter's, alone or together with their `own`. */
+function adopt(scope: WorkScope, uploads: readonly Upload[], own: readonly Upload[] = []): Submission[] {
   const { submissions, doubts } = readContents(
     scope,
     [...own, ...uploads].map((one) => dateUpload(scope, one)),
   );
   const work = { ...scope, extension: undefined, checkedMs: 0, submissions, remarks: noRemarks };
   const all = doubts.reduce((result: ColumnWork, { apply }) => apply(result), work).submissions;
-  return addSubmissions(
-    all.filter(({ origin, version }) =>
-      uploads.some(
-        ({ entries, sources }) =>
-          entries === origin.entries || version?.combined?.some((one) => one.sources === sources),
-      ),
+  return all.filter(({ origin, version }) =>
+    uploads.some(
+      ({ entries, sources }) =>
+        entries === origin.entries || version?.combined?.some((one) => one.sources === sources),
     ),
   );
 }
@@ -129,12 +128,12 @@ export function createOwnerDoubter(
     const doubts = strays
       .filter((copies) => copies.some((upload) => mayBelongTo(scope, upload, own)))
       .slice(0, maxStrays + 1)
-      .map((copies, index): Doubt => {
+      .flatMap((copies, index): Doubt | [] => {
         // The last one stands for all the rest, which might earn anything.
         const unread = copies.map((one) => ({ ...one, notes: [{ entry: 0, text: "-", isFailure: true }] }));
         const archives = own.filter(({ checkout }) => !checkout);
-        const apply = adopt(scope, index < maxStrays ? copies : unread, archives);
-        return { ...describeStray(copies[0] as Upload), apply };
+        const added = adopt(scope, index < maxStrays ? copies : unread, archives);
+        return added[0] ? { ...describeStray(copies[0] as Upload), apply: addSubmissions(added) } : [];
       });
     const isListed = submitter.members.every((one) => findCanvasRows(folder.platformFacts.get(column), one));
     const others = groups.filter(
@@ -153,6 +152,6 @@ function doubtGroups(scope: WorkScope, uploads: readonly Upload[]): Doubt {
     step:
       'If this class has no group assignments, add "canvas": { "hasGroups": false } to class.json. ' +
       `If it has, grade ${describeDownload(download)} again with --times and every page of the JSON from Canvas (see ${canvasRecipe}).`,
-    apply: adopt(scope, uploads),
+    apply: addSubmissions(adopt(scope, uploads)),
   };
 }

@@ -100,7 +100,8 @@ function doubtAbsence(
       name: nameDoubt(login, "submitted", timeMs ?? column),
       cause: `${source} says that ${login} handed something in${submittedAt ? ` at ${submittedAt}` : ""}, but no download has it for them.`,
       step:
-        "Download the submissions again, and grade them. If it counts for a partner, make the two a team in roster.csv, and pass --reassign. " +
+        "Download the submissions again, and grade them. " +
+        "If it counts for a partner, make the two a team in roster.csv, and pass --reassign. " +
         "If that table is another assignment's, take its download back with `npm run class undo`.",
       apply: addSubmissions([
         { ...unseen, mayBeLate: !submittedAt, isForOtherColumn: false, attemptsOf: "" },
