@@ -215,7 +215,7 @@ describeConfined("a student without work", () => {
     course.write("sheet.csv", rows.join("\n"));
     const flags = ["--chapters=90", `--times=${course.path}/sheet.csv`, "--taken=now"];
     expect(await run("grade", join(course.path, "first"), ...flags)).toBe("ada 10, bob 0");
-    expect(output).toMatch(/leaves out cy\..*still had time/);
+    expect(output).toMatch(/leaves out cy\..*may still have time/);
   });
 
   test.each([

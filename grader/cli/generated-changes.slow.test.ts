@@ -15,6 +15,7 @@ import { loadTestCommands } from "./test-commands.ts";
 import {
   computeTrueMark,
   drawArchive,
+  listDownloaded,
   type TestDownload,
   type TestStudent,
   type TestTerm,
@@ -137,11 +138,14 @@ class ChangingClass {
     removePath(original);
     const { path, times } = writeDownload(original, term, download);
     cpSync(original, copy, { recursive: true });
+    // A worksheet in which nobody is overdue looks like one without due dates, so `--taken` would be believed.
+    const mayHideOverride =
+      term.platform === "moodle" && download.day < 9 && !readFileSync(times, "utf8").includes("overdue");
     const flags = [
       `--chapters=${testWeeks[download.week]!.chapters}`,
       `--times=${times.replace(original, copy)}`,
       ...("timeZone" in this.changes ? ["--time-zone=UTC"] : []),
-      ...(isTakenStated ? [`--taken=${toTestTime(download.day).toJSON()}`] : []),
+      ...(isTakenStated && !mayHideOverride ? [`--taken=${toTestTime(download.day).toJSON()}`] : []),
     ];
     await this.run(day, path.replace(original, copy), ...flags, "--confirm-chapters");
     graded.push(download);
@@ -155,6 +159,18 @@ class ChangingClass {
         const cell = cells.get(`${week} ${login}`);
         const expected = computeTrueMark(term, graded, uploaders.get(login)!, week);
         const message = `${login} in week ${week} on ${term.platform}\n${this.output}`;
+        // Nor does a worksheet show the override of someone who has handed in some chapters, whose others then count as 0 for now.
+        const uploader = uploaders.get(login)!;
+        const hasUpload = graded.some((one) =>
+          listDownloaded(term, one).some(({ student }) => student === uploader),
+        );
+        if (
+          expected === undefined &&
+          hasUpload &&
+          term.platform === "moodle" &&
+          uploader.extensionDays[0]! % 2 === 1
+        )
+          continue;
         if (cell || isComplete) expect(cell && Number(cell), message).toBe(expected);
       }
   }

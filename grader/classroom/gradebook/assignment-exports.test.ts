@@ -41,9 +41,7 @@ test("one student's extension keeps nobody else's mark from the platform, and er
   expect(readColumn("moodle/01+05.csv", 0)).toEqual(["username", "ada"]);
   expect(readColumn("moodle/exam.csv", 3)).toEqual(["exam", "9", "8"]);
   expect(explainOmittedRows(gradebook)).toEqual([
-    expect.stringMatching(
-      /^01\+05.csv leaves out cy. Chapter 01: They are pending, because they still had time/,
-    ),
+    expect.stringMatching(/^01\+05.csv leaves out cy. Chapter 01: They are pending, and may still have time/),
   ]);
   await update({}, scores, roster);
   expect(explainOmittedRows((await update({ extensions }, scores, roster)).gradebook)[0]).toContain(

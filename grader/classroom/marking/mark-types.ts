@@ -102,7 +102,7 @@ export interface ColumnMark extends ClassClock, MarkOverrides, UploadRemarks {
   /** The deadline that applies to this student, including any extension. */
   readonly due: string | undefined;
   readonly extension: DeadlineExtension | undefined;
-  /** Whether their deadline is still ahead, or a platform has shown that it was. */
+  /** Whether their deadline is still ahead, or may be on the platform. */
   readonly hasTimeLeft?: boolean | undefined;
   /** Whether the column doesn't count for this student, who then has no points, but still gets feedback. */
   readonly isExcused?: boolean;

@@ -70,7 +70,7 @@ export interface ColumnWork {
   readonly remarks: UploadRemarks;
   /** The latest time at which a download is stated to have had all of their work. A 0 needs that to be after the deadline. */
   readonly checkedMs: number;
-  /** Whether a platform's table has shown that it was still waiting for their work. */
+  /** Whether a platform's table has listed their work as neither handed in nor overdue. */
   readonly hasTimeLeft?: boolean;
   /** The logins that the platform excuses, and whether it would take its own penalty off. Only a doubt sets these. */
   readonly excused?: readonly string[];

@@ -61,7 +61,8 @@ export function createMissingCheck(
       const listed = names.flatMap((name) => rows.get(normalizeName(name)) ?? []);
       const isHome = download.home.includes(column);
       const isWaiting = isHome && listed.some((row) => row.hasTimeLeft);
-      hasTimeLeft ||= isWaiting;
+      // Without due dates, the table proves nothing, but `--taken` is still the wrong advice for someone with an override.
+      hasTimeLeft ||= isHome && listed[0] !== undefined && !listed.some(({ isSettled }) => isSettled);
       if (isWaiting) continue;
       if (isHome && listed.some(({ isSettled }) => isSettled)) timesMs.push(madeMs);
       const isIncluded = isRoll ? listed.length > 0 : download.form !== "single";
