@@ -2,7 +2,6 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { createTestFolder } from "#support/test-folder.ts";
-import { buildPartReport } from "../report/json.ts";
 import { doubleTask } from "./fixture/double-task.ts";
 import { Grader } from "./grader.ts";
 import type { ResourceLimits } from "./limits.ts";
@@ -75,13 +74,9 @@ test("a syntax error is reported with its line", async () => {
   expect(getFirstMessage(verdict)).toMatch(/add\.ts:2 does not parse: expected `,` or `\)` but found `{`/i);
 });
 
-test("the report names a file that doesn't load for its encoding, in the parts that need it", async () => {
+test("the verdict names a file that doesn't load for its encoding, in the parts that need it", async () => {
   const { parts } = await grade({ "add.ts": Buffer.from(`${add}${words}const clé = 1;\n`, "latin1") });
-  expect(parts.map((part) => buildPartReport(part).invalidTextFiles)).toEqual([
-    ["add.ts"],
-    undefined,
-    undefined,
-  ]);
+  expect(parts.map((part) => part.invalidTextFiles)).toEqual([["add.ts"], undefined, undefined]);
 });
 
 test("a type error is reported but costs no points", async () => {
