@@ -65,6 +65,7 @@ test.skipIf(sandboxProblem !== undefined)("a term, from the first export to the 
 
   const setAside = [/"(bob#\w+)" to "setAside"/.exec(output)![1]!];
   term.setPolicy({ ...policy, setAside });
+  expect(await gradeClass("")).toContain("bob, assignment 92: none → 0");
 
   term.upload("week3", "red", "93", { ...add, ...counter });
   term.upload("week3", "cy", "93", add);
