@@ -58,11 +58,14 @@ describeConfined("two weeks of a class", () => {
     );
     // Without its time, Bob's upload might have come early enough to raise 91a.
     expect(await grade("week2 --chapters=91b,92", 2)).toMatch(
-      /no longer exported:\s+90 Counter\s+If you imported.*1 mark is held.*90\+91a: bob/s,
+      /no longer exported:\s+90 Counter\s+If you imported.*2 marks are held.*90\+91a: bob/s,
     );
     const times = ["ada", "bob", "cy"].map((login) => `${login},2024-02-08T12:00:00Z`);
     course.write("times.csv", ["login,time", ...times].join("\n"));
-    await grade("week2 --chapters=91b,92 --times=times.csv");
+    const output = await grade("week2 --chapters=91b,92 --times=times.csv --taken=now", 2);
+    expect(output).toMatch(/1 mark is held.*91b\+92: cy.*no work on the assigned parts/s);
+    course.setPolicy({ ...policy, setAside: [/"(cy#\w+)"/.exec(output)![1]!] });
+    await grade("--chapters=91b,92");
 
     const expected = {
       // Bob keeps his punctual 10/15 × 20, and repairs 91a three days late: 13.33 + 70% × 15.

@@ -87,7 +87,7 @@ describeConfined("a class on Moodle", () => {
       "scores.csv": "login",
       "class.json": JSON.stringify({ ...policy, overrides, drafts: "ignore" }),
     });
-    expect(await grade([])).toMatch(
+    expect(await grade(["--regrade"])).toMatch(
       /earlier marks changed:\n.*draft@.* 50 → \w+ \(drafts no longer count\)\n.*, exam: 7 → none/,
     );
     expect(readMarks("gradebook.csv", 5)).toEqual({ ...marks, draft: 0, prof: 0 });
