@@ -1,6 +1,6 @@
 /* Each way in which work can go uncounted, through the command. ../../cli/generated-terms.slow.test.ts combines them at random. */
 
-import { cpSync, renameSync } from "node:fs";
+import { cpSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeEach, expect, inject, test } from "vitest";
 import { removePath } from "#support/move-file.ts";
@@ -29,7 +29,9 @@ let output = "";
 
 /** Runs `class grade`, and returns its exit status with the exported marks of a chapter, as in "2: 10 held 0". */
 async function grade(args = "", number = "90"): Promise<string> {
-  const outcome = await course.run(`class grade --class=class ${args}`.trim());
+  const outcome = await course.run(
+    `class grade --class=class ${args && `${args.trim()} --taken=now`}`.trim(),
+  );
   output = outcome.output;
   const [, , ...rows] = course.read(`class/reports/canvas/${number}-counter.csv`).trim().split("\r\n");
   return `${outcome.status}: ${rows.map((row) => row.split(",")[5] || "held").join(" ")}`;
@@ -53,16 +55,16 @@ const canvasRow = (id: number, fileId: number, fields: object = {}) => ({
 });
 
 describeConfined("a held mark", () => {
-  test("is only a missing 0 if an entry has no owner, and is settled for good by setting that aside", async () => {
+  test("is any that an entry without an owner could raise, and is settled for good by setting that aside", async () => {
     course.upload("first", "ada", "90", half);
     course.upload("first", "bob", "90", full);
     expect(await collect("first")).toBe("0: 5 10 0");
     course.write("first/notes.pdf", "");
     expect(await collect("first")).toBe("0: 5 10 0");
     course.upload("first", "final", "90", full);
-    expect(await collect("first")).toBe("2: 5 10 held");
+    expect(await collect("first")).toBe("2: held 10 held");
     expect(output).toMatch(
-      /1 mark is held.*Assignment 90: cy\s+The entry final in .* counts\s+for\s+nobody/s,
+      /2 marks are held.*Assignment 90: ada and cy\s+The entry final in .* counts\s+for\s+nobody/s,
     );
     expect(course.read("class/reports/moodle/90-counter.csv")).toMatch(/^cy,,3,,"Your mark is pending/m);
     expect(course.read("class/reports/gradebook.csv")).toMatch(/^cy,Cy Chen,,3,,,,,held/m);
@@ -74,15 +76,6 @@ describeConfined("a held mark", () => {
     course.upload("second", "final", "90", full);
     expect(await grade("second --chapters=91 --on-time", "91")).toBe("0: 10 0 0");
     expect(output).not.toContain("Warnings");
-  });
-
-  test("is that of the student whose earlier code an entry without an owner continues", async () => {
-    const helpers = "function first() {}\nfunction second() {}\nfunction third() {}\n";
-    course.upload("first", "ada", "90", { "add.ts": helpers + half["add.ts"] });
-    for (const login of ["bob", "cy"]) course.upload("first", login, "90", half);
-    course.upload("first", "final", "90", { "add.ts": helpers + full["add.ts"] });
-    expect(await collect("first")).toBe("2: held 5 5");
-    expect(output).toMatch(/Assignment 90: ada\s+The entry final/);
   });
 
   test.runIf(inject("tier") === "full")(
@@ -181,6 +174,38 @@ describeConfined("a held mark", () => {
     expect(await grade("first --chapters=91")).toBe("0: 10 0 0");
   });
 
+  test.each([
+    [
+      "changed again after the deadline",
+      () => commitAt(21, "90", { "add.ts": `${full["add.ts"]}// Tidied.` }),
+    ],
+    [
+      "merged after the deadline",
+      () =>
+        [
+          ["checkout", "main"],
+          ["merge", "--no-ff", "--no-edit", "dev"],
+        ].map((args) => gitAt(21, ...args)),
+    ],
+  ])("waits for punctual work on a branch that was %s", async (_, change) => {
+    commitAt(12, "90", half);
+    gitAt(12, "checkout", "-b", "dev");
+    commitAt(13, "90", full);
+    change();
+    gitAt(21, "checkout", "main");
+    expect(await collect("first", "")).toBe("2: held 0 0");
+  });
+
+  test("waits for a file that can't load because it isn't UTF-8, until a converted copy is graded", async () => {
+    const text = `const clé = 1;\n${half["add.ts"]}`;
+    course.upload("first", "ada", "90", half);
+    writeFileSync(join(course.path, "first/ada/exercises/90-counter/add.ts"), text, "latin1");
+    expect(await collect("first")).toBe("2: held 0 0");
+    expect(output).toMatch(/add\.ts can't load, because it isn't saved as UTF-8/);
+    course.upload("second", "ada", "90", { "add.ts": text });
+    expect(await collect("second/ada")).toBe("0: 5 0 0");
+  });
+
   test("isn't needed to keep the penalty for a late push when a later week is graded by commit dates", async () => {
     course.write("times.csv", `login,commit,time\nada,${commitAt(13, "90", full)},2024-02-16 12:00`);
     expect(await collect("first", "--times=times.csv")).toBe("0: 8 0 0");
@@ -209,6 +234,7 @@ describeConfined("a held mark", () => {
       `login,commit,time\nada,${older},2024-02-13 12:00\nada,${commit({ "add.ts": `${half["add.ts"]}// More.` })},2024-02-14 12:00`,
     );
     expect(await collect("second", "--times=times.csv")).toBe("2: held 0 0");
+    expect(output).not.toContain("setAside");
     expect(await collect("first", "--times=times.csv")).toBe("0: 5 0 0");
   });
 

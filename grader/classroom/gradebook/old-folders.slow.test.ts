@@ -14,11 +14,13 @@ import { mergeResults } from "../grading/merge.ts";
 import { runJob } from "../grading/run-job.ts";
 import { TestClass } from "../grading/test-class.ts";
 import { writeReports } from "../reports/write-reports.ts";
+import { emptyTable } from "../store/download.ts";
 import { GradebookStore } from "../store/store.ts";
+import { collectClassWork } from "../work/class-work.ts";
 import { readGradebook, updateGradebook } from "./build-gradebook.ts";
 import { formatChange } from "./format-marks.ts";
 import { migrateFolder, saveLog } from "./migrate.ts";
-import { listHolds } from "./test-class.ts";
+import { addTestDownload, listHolds } from "./test-class.ts";
 
 const course = new TestClass({ chapters: { 90: {}, 91: {}, 92: {} } }, "login,name\nada,Ada");
 const path = join(course.path, "class");
@@ -53,7 +55,9 @@ const readExported = () =>
     ),
   );
 
-describe.each(["2.0", "2.1", "2.2.0", "2.2.1", "2.3.0"])("a folder from release %s", (release) => {
+const releases = ["2.0", "2.1", "2.2.0", "2.2.1", "2.3.0", "2.3.0-then-2.4.0", "2.4.0"];
+
+describe.each(releases)("a folder from release %s", (release) => {
   test("keeps its files and every number that it exported, and its holds can be settled", async () => {
     open(release);
     const submitted = [...readFiles()].filter(([file]) => /\/files\/|submission\.json$|secret/.test(file));
@@ -74,6 +78,9 @@ describe.each(["2.0", "2.1", "2.2.0", "2.2.1", "2.3.0"])("a folder from release 
       marks.flatMap(({ holds = [] }) => holds.map(({ name }) => name)),
     );
     course.setPolicy({ ...policy, setAside: [...(policy.setAside ?? []), ...names] });
+    // An old download says nothing about what it lacks.
+    for (const columns of [["90-counter", "91-counter"], ["92-counter"]])
+      addTestDownload(path, columns, new Date(), undefined, { uploads: [], table: emptyTable });
     expect(await readMarks()).toEqual([
       "ada 30 15",
       "bob 27 10",
@@ -85,6 +92,55 @@ describe.each(["2.0", "2.1", "2.2.0", "2.2.1", "2.3.0"])("a folder from release 
     expect((await readGradebook(course.folder)).rows.map(({ course }) => course?.percent)).toEqual([
       100, 79.33, 53.33, 10, 76, 80,
     ]);
+  });
+});
+
+test("a 0 for an upload that release 2.3 didn't keep waits for a new download, even if that upload is set aside", async () => {
+  open("2.3.0");
+  const { rows } = (await updateGradebook(course.folder)).gradebook;
+  const setAside = rows[4]!.marks[2]!.holds!.map(({ name }) => name!);
+  course.setPolicy({ ...JSON.parse(course.read("class/class.json")), setAside });
+  expect((await readGradebook(course.folder)).rows[4]?.marks[2]?.status).toBe("pending");
+});
+
+test("a folder from 2.4 keeps its teams and its rubric, even if both changed before it was first opened", async () => {
+  open("2.4.0");
+  const exported = readExported();
+  const rubric = "course/grader/suites/90-counter/rubric.ts";
+  const original = course.read(rubric);
+  onTestFinished(() => course.write(rubric, original));
+  course.write(rubric, original.replace("points: 10", "points: 4"));
+  course.write("class/roster.csv", course.read("class/roster.csv").replace("4,Lab 1,", "4,Lab 1,red"));
+  course.write("class/reports/exams/midterm/key.html", "The key");
+  writeReports((await updateGradebook(course.folder)).gradebook);
+  expect(readExported()).toEqual(exported);
+  removePath(join(path, "reports"));
+  expect(course.read("class/exams/midterm/key.html")).toBe("The key");
+});
+
+describe("work on another week's chapter that release 2.3 found in an upload", () => {
+  /** Opens the folder with an edit to its intakes, and returns its rows. */
+  async function migrate(edit: (intakes: { uploads: { submitter: string }[] }[]) => void) {
+    open("2.3.0");
+    const intakes = JSON.parse(course.read("class/gradebook/intakes.json"));
+    edit(intakes);
+    course.write("class/gradebook/intakes.json", JSON.stringify(intakes));
+    return (await updateGradebook(course.folder)).gradebook.rows;
+  }
+
+  test("gives the earlier week's feedback no ID of the later one", async () => {
+    const uncollected = [{ chapter: "90-counter", entries: ["Ada_21_assignsubmission_file"] }];
+    const [ada] = await migrate((intakes) => Object.assign(intakes[2]!.uploads[0]!, { uncollected }));
+    expect(ada!.marks[0]!.uploads.flat().join()).not.toContain("assignsubmission");
+    expect(ada!.marks[0]!.rejections).toEqual([]);
+  });
+
+  test("raises no doubt about a student who looked ahead, and handed that week in later", async () => {
+    const uncollected = [{ chapter: "92-counter", entries: ["bob_2_9_work.zip"] }];
+    await migrate((intakes) =>
+      Object.assign(intakes[0]!.uploads.find(({ submitter }) => submitter === "bob")!, { uncollected }),
+    );
+    expect(collectClassWork(course.folder).get("92-counter")!.get("bob")!.doubts).toEqual([]);
   });
 });
 
@@ -123,11 +179,11 @@ test("the first changes to a folder from 2.1 are measured against the files that
   open("2.1");
   course.write(
     "class/class.json",
-    course.read("class/class.json").replace('"percentPerDay": 10', '"percentPerDay": 20'),
+    course.read("class/class.json").replace('"percentPerDay": 10', '"percentPerDay": 5'),
   );
   expect(
     (await updateGradebook(course.folder)).changes.map((change) => formatChange(change).split(" (")[0]),
-  ).toEqual(["bob, assignment 90+91: 27 → 24", "bob, total: 79.33 → 75.33"]);
+  ).toEqual(["bob, assignment 90+91: 27 → 28.5", "bob, total: 79.33 → 81.33"]);
 });
 
 test.each(["2.1", "2.3.0"])("a download that release %s graded can be taken back", async (release) => {
@@ -175,7 +231,7 @@ test.each(["grade --class=class", "undo 1 --class=class", "merge class --class=c
   "class %s refuses a folder from a later release, and leaves it untouched",
   async (args) => {
     open("2.2.1");
-    course.write("class/gradebook/format.json", '{ "version": 4 }');
+    course.write("class/gradebook/format.json", '{ "version": 5 }');
     course.write("class/class.json", '{ "aFieldOfThatRelease": true }');
     const before = readFiles();
     const { status, output } = await course.run(`class ${args}`);
