@@ -1,10 +1,9 @@
 import { expect, test } from "vitest";
 import { app, type Context, NodeHarness } from "#lib/sim";
 import { defineRules } from "../course/rules.ts";
-import { getGraceMs } from "./deadlines.ts";
+import { getGraceMs, waitFor } from "./deadlines.ts";
 import { checkSteadyStream } from "./large-runs.ts";
 import { NodeDriver } from "./node-driver.ts";
-import { waitFor } from "./wait-for.ts";
 
 const { anomalies } = defineRules({
   liveness: { class: "progress", statement: "it keeps asking", anomalies: { gaveUp: "Gave up" } },

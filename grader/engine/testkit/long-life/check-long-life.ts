@@ -12,7 +12,8 @@ type DefineLife<Message> = (send: SendAsPeer<Message>) => LongLife<Message>;
 
 /**
  * Takes each system through a few hundred ordinary operations of each kind, and then through its outages. After each of
- * those phases, it must serve again within minutes, and still make up for its `losses`. Nothing else is judged, so it may refuse or delay any request meanwhile.
+ * those phases, it must serve again within minutes, and still make up for its `losses`.
+ * Nothing else is judged, so it may refuse or delay any request meanwhile.
  *
  * @param lives Each creates a new system, with all the state of its peers.
  * @throws AssertionFailure with the anomaly "Stopped serving" or "Stopped retrying", or if a handler fails.

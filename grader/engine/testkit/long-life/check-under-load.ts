@@ -57,7 +57,8 @@ const floodSize = 10_000;
 
 /**
  * Checks a system's invariants under bursts and sustained loads. Give it `checkClaims` as one of them, and list first the
- * operation that writes most. A node named n3 is farther away than the others. The system may refuse or delay any request under load, but must serve again afterward.
+ * operation that writes most. A node named n3 is farther away than the others.
+ * The system may refuse or delay any request under load, but must serve again afterward.
  *
  * @throws AssertionFailure if an invariant is violated, a handler fails, or the system stops serving.
  * @example

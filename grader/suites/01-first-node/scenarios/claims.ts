@@ -55,7 +55,10 @@ class CounterClaims implements ClaimReader<ServerMessage> {
           const { requestId, counter, amount } = add;
           const value = s1.ask("c1", add, { type: "Ok", requestId })?.value ?? amount;
           if (value !== amount)
-            return `c1 retried its only Add to ${counter}, of ${amount}, and got ${value}. Expected an update and its reply to be in one write`;
+            return (
+              `c1 retried its only Add to ${counter}, of ${amount}, and got ${value}. ` +
+              "Expected an update and its reply to be in one write"
+            );
         }
         return undefined;
       },

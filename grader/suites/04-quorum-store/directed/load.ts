@@ -28,7 +28,8 @@ export function checkQuorumLoad({ Replica }: Exercise): void {
         Get: (id) => call({ type: "Get", id, key: pickKey(id - (id % 4)) }),
         "series of writes from n7"(id) {
           // Counters that jump further and further use up any range that a coordinator has reserved.
-          write(makeRow("hot", 2 * (++jumpCount) ** 2, "n7", `w${id}`));
+          jumpCount++;
+          write(makeRow("hot", 2 * jumpCount * jumpCount, "n7", `w${id}`));
           for (const key of [`a${id}`, `b${id}`, `c${id}`])
             for (const counter of [2, 1]) write(makeRow(key, counter, "n7", `${key}.${counter}`));
           return [{ reply: { type: "ReplicaWriteAck", key: `c${id}` } }];
