@@ -172,10 +172,12 @@ test.for([
   ["04-quorum-store", "hedged-reads", "shared-phases"],
   ["12-raft", "commits-before-its-sync", "probing-heartbeats"],
 ] as const)("%s: the open problem's text has the figures of %s and %s", async ([slug, ...names]) => {
-  const [three = 0, best = 0] = await Array.fromAsync(names, async (name) => {
-    const result = await measureOpen(slug, buildVariantOverlay(projectRoot, slug, name));
-    return "problem" in result ? expect.fail(result.problem) : result.perSecond;
-  });
+  const [three = 0, best = 0] = await Promise.all(
+    names.map(async (name) => {
+      const result = await measureOpen(slug, buildVariantOverlay(projectRoot, slug, name));
+      return "problem" in result ? expect.fail(result.problem) : result.perSecond;
+    }),
+  );
   const { openProblem } = await measureVariant(slug, names[1]);
   expect(openProblem?.bestPerSecond).toBe(best);
   expect(three / best).toBeLessThan(2 / 3);
