@@ -80,9 +80,16 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
     case "suspects-ranked":
       setSuspects(draft, event.part, event.suspects);
       break;
-    case "measured":
-      draft.figures[`${event.part}/${event.fingerprint}`] = { ...event.figures, timeMs };
+    case "measured": {
+      // The open problem's figure comes later than the others, and may not come at all.
+      const key = `${event.part}/${event.fingerprint}`;
+      draft.figures[key] = {
+        ...event.figures,
+        values: { ...draft.figures[key]?.values, ...event.figures.values },
+        timeMs,
+      };
       break;
+    }
     case "hint-revealed":
       draft.hints[event.id] = [...new Set([...(draft.hints[event.id] ?? []), event.key])];
       break;

@@ -58,7 +58,8 @@ export function mergeRecords(draft: ProgressRecord, other: ProgressRecord): void
     delete draft.otherResults[key];
   }
   for (const [key, figures] of Object.entries(other.figures))
-    if (figures.timeMs > (draft.figures[key]?.timeMs ?? -1)) draft.figures[key] = figures;
+    if (figures.timeMs > (draft.figures[key]?.timeMs ?? -1))
+      draft.figures[key] = { ...figures, values: { ...draft.figures[key]?.values, ...figures.values } };
   for (const [id, keys] of Object.entries(other.hints))
     hints[id] = [...new Set([...(hints[id] ?? []), ...keys])];
   for (const [id, { fewestMoves, ...check }] of Object.entries(other.puzzles)) {

@@ -31,7 +31,8 @@ export function findNextTarget(
 ): HintedFailure["target"] {
   const own = result && findFigures(progress, part, result);
   const { reachedCount = 0 } = own ?? listFigures(progress, part)[0] ?? {};
-  return { number: reachedCount + 1, isPassing: result?.status === "passed" };
+  // Code that misses only conventions is measured too.
+  return { number: reachedCount + 1, isPassing: result?.status === "passed" || own !== undefined };
 }
 
 /** Lists a part's figures, newest first. */

@@ -83,10 +83,13 @@ function formatProblem(problem: CostProblem, code: MeasuredCode): string[] {
   ];
 }
 
-/** Gives a line to each of the two busiest nodes, with as many of its activities as fit, and names any that are as busy. */
+/** Gives a line to each of the two busiest nodes, with as many of its activities as fit, and names any that are as busy with the same. */
 function formatNodes(nodes: readonly NodeProfile[]): string[] {
-  const groups = Map.groupBy(nodes, ({ busyMs }) =>
-    nodes.find((other) => other.busyMs - busyMs < sameBusyMs),
+  const listActivities = ({ activities }: NodeProfile) => activities.map(labelActivity).join();
+  const groups = Map.groupBy(nodes, (node) =>
+    nodes.find(
+      (other) => other.busyMs - node.busyMs < sameBusyMs && listActivities(other) === listActivities(node),
+    ),
   );
   return [...groups].slice(0, 2).map(([first, group]) => {
     const { busyMs, activities, requestsPerSync = 0 } = first as NodeProfile;

@@ -163,6 +163,11 @@ export const { rules, anomalies } = defineRules({
       incompleteWriteBack: "with write-back, a read must not return a row until a write quorum has it",
     },
   },
+  fullReplication: {
+    class: "progress",
+    statement: "in the open problem, every replica must be sent each row, or a newer one, within a second",
+    anomalies: { skippedReplica: "Skipped replica" },
+  },
   separateKeys: {
     class: "safety",
     statement: "any string must work as a key, with a row of its own",

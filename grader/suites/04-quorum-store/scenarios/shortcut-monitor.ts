@@ -1,13 +1,10 @@
-import { app, type Invariant, type SimEvent, type Simulation, type Violation, violationOf } from "#lib/sim";
+import { app, type Invariant, type SimEvent, type Simulation, type Violation } from "#lib/sim";
 import type { Message, Row } from "#protocol/04-quorum-store";
 import { anomalies } from "../rules.ts";
 import { formatVersion, isOlder } from "./rows.ts";
 
 /** A row may be held back for this long, in case a newer one replaces it. */
 const maxLagMs = 1000;
-const unsentRow = violationOf(
-  "in the open problem, every replica must be sent each row, or a newer one, within a second",
-);
 
 /**
  * Rules out two shortcuts in the open problem, whose only coordinator is n1, and whose R is 2. Its load could expose neither
@@ -42,7 +39,7 @@ export class ShortcutMonitor implements Invariant {
         effect.effect === "send" && this.#onSend(effect.to, effect.message as Message | null, index, ms);
       if (violation) return violation;
     }
-    return undefined;
+    return this.#findUnsentRow(ms);
   }
 
   #onSend(to: string, sent: Message | null, index: number, ms: number): Violation | undefined {
@@ -67,11 +64,17 @@ export class ShortcutMonitor implements Invariant {
   }
 
   onEnd({ now }: Simulation): Violation | undefined {
-    for (const { key, version, ms } of this.#acknowledged) {
+    return this.#findUnsentRow(now);
+  }
+
+  #findUnsentRow(nowMs: number): Violation | undefined {
+    for (let row = this.#acknowledged[0]; row && row.ms < nowMs - maxLagMs; row = this.#acknowledged[0]) {
+      const { key, version } = row;
+      this.#acknowledged.shift();
       const peer = ["n2", "n3"].find((id) => isOlder(this.#sentRows.get(`${id} ${key}`)?.version, version));
-      if (peer && ms < now - maxLagMs)
+      if (peer)
         return {
-          anomaly: unsentRow,
+          anomaly: anomalies.skippedReplica.of(key, peer),
           text: `n1 acknowledged version ${formatVersion(version)} of ${key}, but sent ${peer} neither that row nor a newer one.`,
         };
     }

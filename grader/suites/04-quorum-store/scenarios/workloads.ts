@@ -46,7 +46,12 @@ function createHotRequest({ id }: WorkloadCall): Message {
   const random = new Stream(id, "request");
   const key = random.int(10) < 9 ? `hot${random.int(3)}` : `k${random.int(100)}`;
   const isPut = id === 1 || random.int(2) === 0;
-  return isPut ? { type: "Put", id, key, value: `v${id}`.padEnd(1000, ".") } : { type: "Get", id, key };
+  if (!isPut) return { type: "Get", id, key };
+  // Random letters can't be compressed.
+  const padding = Array.from({ length: 200 }, () => random.between(1_679_616, 60_466_175).toString(36)).join(
+    "",
+  );
+  return { type: "Put", id, key, value: `v${id}.`.padEnd(1000, padding) };
 }
 
 const put: CostWorkload<Exercise, Message> = {

@@ -1,12 +1,18 @@
 /* The workloads whose costs a passing part shows. */
 import type { CostWorkload } from "#lib/nemesis";
+import { Stream } from "#lib/random";
 import type { Exercise, RaftMessage } from "#protocol/12-raft";
 import { config, numberedIds } from "./config.ts";
 import { createLoadInvariants } from "./load-invariants.ts";
 
 const members = numberedIds(3);
 
-const createLargeCommand = (id: number) => `x=${id}`.padEnd(2000, ".");
+/** Random letters, which can't be compressed. */
+const padding = Array.from({ length: 4000 }, (_, i) => new Stream(i, "padding").int(36).toString(36)).join(
+  "",
+);
+
+const createLargeCommand = (id: number) => `x=${id}.`.padEnd(2000, padding.slice(id % 2000));
 
 const commit: CostWorkload<Exercise, RaftMessage> = {
   operation: "command on three servers",
@@ -33,7 +39,11 @@ export const workloads = {
       changes: {
         createRequest: ({ id }) => ({ type: "Propose", command: createLargeCommand(id) }),
         readReply: (reply, { id }) =>
-          reply.type === "Apply" && String(reply.command).startsWith(`x=${id}.`) ? "ok" : undefined,
+          reply.type === "Apply" &&
+          String(reply.command).startsWith(`x=${id}.`) &&
+          reply.command === createLargeCommand(id)
+            ? "ok"
+            : undefined,
       },
     },
     busy: { perSecond: 2400, measure: "p99Ms" },
