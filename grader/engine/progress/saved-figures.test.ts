@@ -63,3 +63,9 @@ test("code that passes gets the hints of its next target, and keeps the revealed
   expect(listLabels(...tuned)[0]).toBe("The idea for target 2");
   expect(listLabels(...tuned, grade("failed", 2))).toEqual(["The idea for target 2", "Our code"]);
 });
+
+test("measuring the same code again keeps the open problem's figure, which comes later", () => {
+  const figures = { values: { ...toValues(900), "open.perSecond": 1500 }, curve: [] };
+  const progress = play({ ...measure(1, 7, 900), figures } as LearnerEvent, measure(2, 7, 900));
+  expect(findFigures(progress, "12.3", toResult(7))?.values).toEqual(figures.values);
+});
