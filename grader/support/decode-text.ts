@@ -29,6 +29,18 @@ export function decodeLosslessly(bytes: Uint8Array): string {
   return characters.join("").replaceAll("\r\n", "\n");
 }
 
+/** Reverses {@link decodeLosslessly}, apart from line endings. Any other character is encoded as UTF-8. */
+export function encodeLosslessly(text: string): Uint8Array {
+  const encoder = new TextEncoder();
+  const bytes = [...text].flatMap((character) =>
+    hasRawBytes(character) ? character.charCodeAt(0) - 0xf700 : [...encoder.encode(character)],
+  );
+  return Uint8Array.from(bytes);
+}
+
+/** Returns whether a text has characters that stand for bytes in {@link decodeLosslessly}. */
+export const hasRawBytes = (text: string): boolean => /[\uf780-\uf7ff]/.test(text);
+
 /** Reads a file as releases up to 2.3 did. Their records of passes and skips have hashes of this text. */
 export function decodeLikeRelease23(bytes: Uint8Array): string {
   return isValidText(bytes)

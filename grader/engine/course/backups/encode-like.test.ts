@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { decodeText } from "#support/decode-text.ts";
+import { decodeLosslessly, decodeText } from "#support/decode-text.ts";
 import { encodeLike } from "./encode-like.ts";
 
 const lineBytes = fc.tuple(fc.uint8Array({ min: 0x20, maxLength: 12 }), fc.constantFrom("\n", "\r\n"));
@@ -32,4 +32,18 @@ test("a text that hasn't changed keeps every byte", async () => {
     },
   );
   await fc.assert(property, { seed: 1 });
+});
+
+test.each([
+  ["edited", Buffer.from("// Zoè\nf();\n", "latin1")],
+  ["converted to UTF-8", Buffer.from("// Zoé\nf();\n")],
+  ["converted to UTF-16", Buffer.from("\ufeff// Zoé\nf();\n", "utf16le")],
+  ["deleted", undefined],
+])("a version that isn't valid text gets its bytes back after the file was %s", (_, now) => {
+  const version = Buffer.from("// Zoé\nf();\n", "latin1");
+  expect(encodeLike(decodeLosslessly(version), now)).toEqual(version);
+});
+
+test("a private-use character that a file really has stays one", () => {
+  expect(encodeLike("// \uf7e9!\n", Buffer.from("// \uf7e9\n")).toString()).toBe("// \uf7e9!\n");
 });

@@ -1,5 +1,5 @@
 import { type ILCSResult, LCS } from "node-diff3";
-import { decodeLosslessly, decodeText } from "#support/decode-text.ts";
+import { decodeLosslessly, decodeText, encodeLosslessly, hasRawBytes } from "#support/decode-text.ts";
 
 const splitLines = (text: string) => text.split(/(?<=\n)/);
 
@@ -8,12 +8,15 @@ const splitLines = (text: string) => text.split(/(?<=\n)/);
  * byte order mark stays, and a new line ends like the one before it.
  */
 export function encodeLike(text: string, original: Buffer | undefined): Buffer {
-  if (!original) return Buffer.from(text);
-  // The code of a pass comes from `decodeLosslessly`.
-  const oldText = /[\uf780-\uf7ff]/.test(text) ? decodeLosslessly(original) : decodeText(original);
+  // The code of a pass or a skip comes from `decodeLosslessly`, unless the file really has such characters.
+  const isLossless = hasRawBytes(text) && !(original && hasRawBytes(decodeText(original)));
+  const encode = (piece: string) => (isLossless ? Buffer.from(encodeLosslessly(piece)) : Buffer.from(piece));
+  if (!original) return encode(text);
+  const oldText = isLossless ? decodeLosslessly(original) : decodeText(original);
   if (oldText === text) return original;
   const mark = Buffer.from(/^(fffe|feff|efbbbf)?/.exec(original.toString("hex", 0, 3))?.[0] ?? "", "hex");
   const isUtf16 = mark.length === 2;
+  if (isUtf16 && isLossless) return encode(text);
   // A string in either of these encodings holds any bytes unchanged.
   const units = isUtf16 ? "utf16le" : "latin1";
   const swap = (bytes: Buffer) =>
@@ -26,7 +29,7 @@ export function encodeLike(text: string, original: Buffer | undefined): Buffer {
   let previous = oldLines[0] ?? "";
   const encoded = lines.map((line, i) => {
     const ended = previous.endsWith("\r\n") ? line.replace("\n", "\r\n") : line;
-    previous = kept[i] ?? (isUtf16 ? ended : Buffer.from(ended).toString(units));
+    previous = kept[i] ?? (isUtf16 ? ended : encode(ended).toString(units));
     return previous;
   });
   return Buffer.concat([mark, swap(Buffer.from(encoded.join(""), units))]);
