@@ -126,3 +126,10 @@ test("an unpacked pass is backed up with its bytes and the helper that it needs"
     },
   ]);
 });
+
+test("unpacking brings back the accents of a damaged file that has passed, and the tick stays", async () => {
+  const { root, pass, hasTick, read } = createWorkbook(Buffer.from(decodeText(original)));
+  await pass();
+  await unpackArchive(root, join(root, writeBackup(root, [[path, original]], "before the reset")));
+  expect([read(), hasTick()]).toEqual([original, true]);
+});

@@ -57,7 +57,8 @@ export async function unpackArchive(root: string, location: string, ask?: AskLea
       .map(([path, bytes]) => [path, decodeLosslessly(bytes)] as const)
       .filter(([path, text]) => !isUntouchedStub(root, path, text)),
   );
-  const kept = await findCodeToKeep(root, changes, progress, ask);
+  const selectChanged = () => new Map([...files].filter(([path]) => changes.has(path)));
+  const kept = await findCodeToKeep(root, changes, selectChanged(), progress, ask);
   for (const path of kept.paths) changes.delete(path);
   const advice = ask ? "" : " To replace it anyway, repeat this command in a terminal, which asks you.";
   const keptLines =
@@ -75,8 +76,7 @@ export async function unpackArchive(root: string, location: string, ask?: AskLea
     return bytes !== undefined && !isUntouchedStub(root, path, decodeLosslessly(bytes));
   });
   const { event, notes } = planProgressImport(progress ?? {}, readProgress(root), kept.parts);
-  const contents = new Map([...files].filter(([path]) => changes.has(path)));
-  const backupFolder = replaceFiles(root, contents, "before the import") ?? "";
+  const backupFolder = replaceFiles(root, selectChanged(), "before the import") ?? "";
   await updateProgress(root, event);
   saveImportedPasses(root);
   return [
@@ -133,6 +133,7 @@ async function readWork(root: string, location: string, name: string, ask: AskLe
 async function findCodeToKeep(
   root: string,
   changes: ReadonlyMap<string, string>,
+  contents: ReadonlyMap<string, Uint8Array>,
   archived: unknown,
   ask: AskLearner | undefined,
 ): Promise<PassingCode> {
@@ -144,7 +145,7 @@ async function findCodeToKeep(
     return passing.parts.length > 0 && (await confirm(ask, question)) ? { parts: [], paths: [] } : passing;
   }
   const merged = applyEvents(own, [planProgressImport(archived ?? {}, own).event], Date.now());
-  const ticks = listCheckedScores(root, merged, changes).filter((score) => getPartState(score) === "passed");
+  const ticks = listCheckedScores(root, merged, contents).filter((score) => getPartState(score) === "passed");
   const losing = scores.filter(({ part }) => ticks.every((tick) => tick.part !== part));
   return await findPassingFiles(root, changes, losing);
 }

@@ -44,13 +44,13 @@ export function createOptionalCheck(root: string): (part: string) => boolean {
 /**
  * Reads a chapter's code as it is now in exercises/, with that of its layers.
  *
- * @param replacements Texts to take in place of some files, by a path such as "exercises/NN-slug/ring.ts".
+ * @param replacements Texts or bytes to take in place of some files, by a path such as "exercises/NN-slug/ring.ts".
  * @param decode The default suits comparing code, but not showing it.
  */
 export function readLearnerCode(
   root: string,
   slug: string,
-  replacements: ReadonlyMap<string, string> = new Map(),
+  replacements: ReadonlyMap<string, string | Uint8Array> = new Map(),
   decode = decodeLosslessly,
 ): ChapterCode {
   const read = (chapter: string) => {
@@ -60,7 +60,10 @@ export function readLearnerCode(
     );
     const replaced = [...replacements]
       .filter(([path]) => path.startsWith(folder) && /^[\w-]+\.ts$/.test(path.slice(folder.length)))
-      .map(([path, text]) => [path.slice(folder.length), text] as const);
+      .map(
+        ([path, content]) =>
+          [path.slice(folder.length), typeof content === "string" ? content : decode(content)] as const,
+      );
     // A file that would crash the parser counts as one with a syntax error.
     return Object.fromEntries(
       [...saved, ...replaced].map(([file, text]) => [file, isSafeToParse(text) ? text : "("]),
@@ -78,7 +81,7 @@ export function readLearnerCode(
 export function listCheckedScores(
   root: string,
   progress = readProgress(root),
-  replacements?: ReadonlyMap<string, string>,
+  replacements?: ReadonlyMap<string, Uint8Array>,
 ): CheckedScore[] {
   const checks = checkAllParts(root, progress, replacements);
   return listPartResults(progress).flatMap((results) => {
@@ -91,7 +94,7 @@ export function listCheckedScores(
 export function checkAllParts(
   root: string,
   progress: ProgressRecord,
-  replacements?: ReadonlyMap<string, string>,
+  replacements?: ReadonlyMap<string, Uint8Array>,
 ): CodeChecks {
   const graded = listPartResults(progress);
   const known: CodeChecks = { ...attempt(() => JSON.parse(readFileSync(getChecksFile(root), "utf8"))) };
