@@ -240,6 +240,25 @@ test("a file that isn't valid text keeps its bytes, and a change of one accent l
   expect(book.saver.invalid).toEqual({});
 });
 
+test.each([
+  ["changes an accent", Buffer.from("// è\n", "latin1")],
+  ["destroys the accents", Buffer.from("// \ufffd\n")],
+])("a save from elsewhere that only %s is announced until the bytes are back", async (_, theirs) => {
+  const book = await Workbench.open(Buffer.from("// é\n", "latin1"));
+  await book.saveElsewhere(theirs);
+  const [backup] = await book.storage.listBackups(file);
+  expect([...book.saver.conflicts]).toEqual([[file, backup?.exactText]]);
+  await book.saver.restore(file, backup!, "from another tab or program");
+  expect(book.saver.conflicts.size).toBe(0);
+});
+
+test("resetting a file that isn't valid text is no change from elsewhere", async () => {
+  const book = await Workbench.open(Buffer.from("// é\n", "latin1"));
+  book.saver.replace(file, stub, "before the reset");
+  await book.sync();
+  expect([book.disk, book.saver.conflicts.size]).toEqual([stub, 0]);
+});
+
 test("the history lists each design that passed with all of its files, even a deleted one, and folds what Undo replaced", async () => {
   const book = await Workbench.open();
   for (const fingerprint of [1, -2])

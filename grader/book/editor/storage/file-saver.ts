@@ -32,7 +32,7 @@ export class FileSaver {
   failure: string | undefined;
   /**
    * For each file that was changed elsewhere, its text before that: as the reader last edited it here, or else as it was first
-   * shown. It stays until the file has that text again, or the reader dismisses it.
+   * shown. It stays until the file has that text again, or the reader dismisses it. It is as `decodeLosslessly` reads it.
    */
   readonly conflicts = new Map<string, string>();
   /** The files that aren't valid text, as `decodeLosslessly` reads them. They can be replaced, but not edited. */
@@ -193,7 +193,8 @@ export class FileSaver {
     if (!this.#unsaved.has(file)) this.#unmergeable.delete(file);
     if (stored !== text && stored !== latest) await this.#reconcile(file, latest, expected, canMerge);
     this.#updateLog(file);
-    if (stored !== text || file in this.invalid) await this.#refresh();
+    if (stored !== text) await this.#refresh();
+    else if (file in this.invalid) await this.#refresh(file);
   }
 
   /** Deals with an edit that was made to `base`, although the file has another text by now. */
@@ -210,8 +211,8 @@ export class FileSaver {
     await this.#storage.writeConflict(file, JSON.stringify({ text }));
   }
 
-  /** Takes over what the store has. Every change is from elsewhere, except in a file that has just been `restored`. */
-  async #refresh(restored?: string): Promise<void> {
+  /** Takes over what the store has. Every change is from elsewhere, except in a file that this page has just `replaced`. */
+  async #refresh(replaced?: string): Promise<void> {
     // A store that is unreachable now is noticed by the next save.
     const { texts, invalid = {} } = (await this.#storage.read().catch(() => undefined)) ?? {};
     if (!texts) return;
@@ -223,8 +224,8 @@ export class FileSaver {
       const before = this.#saved.get(file);
       // For a file with an unsaved edit, the compare-and-set will detect the change.
       if (this.#unsaved.has(file) || (text === before && invalid[file] === wasInvalid[file])) continue;
-      if (before !== undefined && file !== restored && !this.conflicts.has(file))
-        this.conflicts.set(file, before);
+      if (before !== undefined && file !== replaced && !this.conflicts.has(file))
+        this.conflicts.set(file, wasInvalid[file] ?? before);
       if (text === undefined) this.#saved.delete(file);
       else this.#saved.set(file, text);
       this.#notify(file);
@@ -238,7 +239,7 @@ export class FileSaver {
     const stored = await this.#storage.readConflicts().catch(() => ({}));
     for (const [file, conflict] of Object.entries(stored)) this.conflicts.set(file, parseConflict(conflict));
     for (const [file, text] of this.conflicts) {
-      if (text !== this.#saved.get(file)) continue;
+      if (text !== (this.invalid[file] ?? this.#saved.get(file))) continue;
       this.conflicts.delete(file);
       await this.#storage.writeConflict(file, undefined);
     }

@@ -6,6 +6,7 @@ import { describeCodePass, formatPassName } from "#engine/course/backups/passed-
 import { summarizeFigures } from "#engine/report/cost-table.ts";
 import { diffFile } from "#engine/skip/step-edit.ts";
 import { joinWords } from "#lib/text";
+import { decodeText, encodeLosslessly } from "#support/decode-text.ts";
 import { EditView } from "../results/skip.tsx";
 import type { WorkbenchModel } from "../use-workbench.ts";
 import { findPass } from "./backups.ts";
@@ -16,7 +17,8 @@ const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", tim
 const formatTime = (time: number) => (time === 0 ? "Time unknown" : timeFormat.format(time));
 
 const changesNote = "Restoring removes the lines with a minus, and adds those with a plus.";
-const noChangesNote = "This differs from your code at most in blank lines, line endings or encoding.";
+const noChangesNote =
+  "This differs from your code at most in blank lines, line endings, encoding, or characters that show as \ufffd.";
 
 const reportFailure = ({ message }: Error) => alert(`The version couldn't be restored. ${message}`);
 
@@ -119,14 +121,15 @@ export function OutsideChange(model: WorkbenchModel) {
   if (text === undefined) return <p>There is no change to show. The file's history has its versions.</p>;
   const restore = async () => {
     // A backup on disk also has the version's exact bytes.
-    const version = (await workspace.listBackups(file)).find((each) => each.text === text) ?? text;
+    const version =
+      (await workspace.listBackups(file)).find((each) => (each.exactText ?? each.text) === text) ?? text;
     if (await workspace.replace(file, version, "from another tab or program")) showPanel(undefined);
   };
-  const excerpts = diffFile(file, text, workspace.text(file));
+  const excerpts = diffFile(file, decodeText(encodeLosslessly(text)), workspace.text(file));
   const note =
     excerpts.length > 0
       ? "The lines with a minus were in the version before, and those with a plus are in the file now."
-      : "The file differs from the version before only in blank lines.";
+      : "The file differs from the version before only in blank lines, or in characters that show as \ufffd.";
   return (
     <div class="restoration">
       <p>

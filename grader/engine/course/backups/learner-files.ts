@@ -38,7 +38,7 @@ function readAndCompare(root: string, path: string): Buffer | undefined {
   // Release 2.3 kept its copy without the file's line endings and byte order mark.
   if (ours && decodeLosslessly(ours) !== (bytes && decodeLosslessly(bytes))) {
     writeBackup(root, [[path, ours]], "before another program changed it", statSync(lastSave).mtime);
-    writeConflict(root, path, JSON.stringify({ text: decodeText(ours) }));
+    writeConflict(root, path, JSON.stringify({ text: decodeLosslessly(ours) }));
     removePath(lastSave);
   } else if (!ours && known && !bytes?.equals(known.bytes))
     writeBackup(root, [[path, known.bytes]], "before a save from elsewhere", known.time);
