@@ -21,7 +21,12 @@ const options = { seed: inject("baseSeed"), numRuns: inject("tier") === "full" ?
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-  vi.stubGlobal("localStorage", Object.create({ getItem: () => null, setItem() {}, removeItem() {} }));
+  const stored = Object.create({
+    getItem: (key: string) => stored[key] ?? null,
+    setItem: (key: string, text: string) => Object.assign(stored, { [key]: text }),
+    removeItem: (key: string) => delete stored[key],
+  });
+  vi.stubGlobal("localStorage", stored);
   vi.stubGlobal("document", { addEventListener() {} });
   for (const name of ["addEventListener", "dispatchEvent"]) vi.stubGlobal(name, () => true);
   vi.stubGlobal("reportError", (error: Error) => expect.soft(error).toBeUndefined());
@@ -179,6 +184,17 @@ test("an Undo that meets an unnoticed save from elsewhere leaves that save as it
   book.run(undo);
   await book.saveElsewhere(`// Mine.\n${stub}// Theirs.\n`);
   expect(book.disk).toBe(`// Mine.\n${stub}// Theirs.\n`);
+});
+
+test("an Undo that a closed tab left unsaved isn't merged into a later save from elsewhere", async () => {
+  const book = await Workbench.open();
+  book.type("// Mine.\n", 0);
+  await book.sync();
+  book.run(undo);
+  writeFileSync(book.path, `// Mine.\n${stub}// Theirs.\n`);
+  await book.reload();
+  await book.sync();
+  expect([book.disk, book.saver.conflicts.get(file)]).toEqual([`// Mine.\n${stub}// Theirs.\n`, stub]);
 });
 
 test("unsaved typing stays in the file if the other editor changed other lines, and is offered otherwise", async () => {

@@ -11,6 +11,8 @@ interface UnsavedEdit {
   readonly expected: string;
   /** An earlier edit that was on its way to the store, and may have taken the place of `expected`. */
   readonly sent?: string | undefined;
+  /** Whether the edit is more than typing. */
+  readonly isUnmergeable?: boolean;
 }
 
 const retryDelayMs = 2000;
@@ -198,7 +200,7 @@ export class FileSaver {
   }
 
   /** Deals with an edit that was made to `base`, although the file has another text by now. */
-  async #reconcile(file: string, text: string, base: string, canMerge = true): Promise<void> {
+  async #reconcile(file: string, text: string, base: string, canMerge: boolean): Promise<void> {
     const versions = [text, base, this.texts[file] ?? ""];
     const [ours = [], old = [], theirs = []] = versions.map((each) => each.split("\n"));
     const regions = diff3Merge(ours, old, theirs);
@@ -256,6 +258,7 @@ export class FileSaver {
         text,
         expected,
         sent: this.#sent.get(file),
+        isUnmergeable: this.#unmergeable.has(file),
       } satisfies UnsavedEdit);
   }
 
@@ -266,8 +269,10 @@ export class FileSaver {
       const edit = readStoredJson<UnsavedEdit>(key);
       const current = this.texts[file] ?? "";
       if (edit && edit.text !== current) {
-        if ([edit.expected, edit.sent].includes(current)) this.#replace(file, edit.text, editReasons.typing);
-        else await this.#reconcile(file, edit.text, edit.expected);
+        if (![edit.expected, edit.sent].includes(current))
+          await this.#reconcile(file, edit.text, edit.expected, !edit.isUnmergeable);
+        else if (edit.isUnmergeable) this.replace(file, edit.text, editReasons.typing);
+        else this.#replace(file, edit.text, editReasons.typing);
       }
       removeStored(key);
     }
