@@ -238,6 +238,25 @@ test.each([
   expect(book.saver.conflicts.get(file)).toBe("// Mine.");
 });
 
+test("a Windows-1252 file that release 2.3 saved last wasn't changed elsewhere", async () => {
+  const book = await Workbench.open(Buffer.from("// é\r\n", "latin1"));
+  writeFileAtomic(
+    join(book.root, ".workbook/backups/last-saved-in-the-book/exercises", slug, file),
+    "// é\n",
+  );
+  await book.reload();
+  expect([book.saver.conflicts.size, await book.storage.listBackups(file)]).toEqual([0, []]);
+});
+
+test("the book's save is kept when another editor only changes its encoding", async () => {
+  const book = await Workbench.open();
+  book.type("// é\n", 0);
+  for (let i = 0; i < 2; i++) await book.sync();
+  await book.saveElsewhere(Buffer.from(book.disk, "latin1"));
+  expect(book.saver.conflicts.get(file)).toBe(`// é\n${stub}`);
+  expect((await book.storage.listBackups(file)).map(({ text }) => text)).toContain(`// é\n${stub}`);
+});
+
 test("a file that isn't valid text keeps its bytes, and a change of one accent leaves a version to restore", async () => {
   const [acute, grave] = ["é", "è"].map((letter) => Buffer.from(`// ${letter}\n${stub}`, "latin1")) as [
     Buffer,

@@ -8,7 +8,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { decodeLosslessly, decodeText, isValidText } from "#support/decode-text.ts";
+import { decodeLikeRelease23, decodeLosslessly, decodeText, isValidText } from "#support/decode-text.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { moveFile, removePath } from "#support/move-file.ts";
 import { toExercisePath } from "../layers.ts";
@@ -35,12 +35,13 @@ function readAndCompare(root: string, path: string): Buffer | undefined {
   const bytes = readBytes(location);
   const ours = readBytes(lastSave);
   const known = lastRead.get(location);
-  // Release 2.3 kept its copy without the file's line endings and byte order mark.
-  if (ours && decodeLosslessly(ours) !== (bytes && decodeLosslessly(bytes))) {
+  // Release 2.3 kept its copy as UTF-8, without the file's line endings and byte order mark.
+  const readings = bytes ? [decodeLosslessly(bytes), decodeLikeRelease23(bytes)] : [];
+  if (ours && !readings.includes(decodeLosslessly(ours))) {
     writeBackup(root, [[path, ours]], "before another program changed it", statSync(lastSave).mtime);
     writeConflict(root, path, JSON.stringify({ text: decodeLosslessly(ours) }));
     removePath(lastSave);
-  } else if (!ours && known && !bytes?.equals(known.bytes))
+  } else if (known && !bytes?.equals(known.bytes))
     writeBackup(root, [[path, known.bytes]], "before a save from elsewhere", known.time);
   if (bytes) lastRead.set(location, { bytes, time: statSync(location).mtime });
   else lastRead.delete(location);
