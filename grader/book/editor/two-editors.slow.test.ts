@@ -10,7 +10,7 @@ import { createLocalApi } from "#book/server/local-api.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { FileSaver } from "./storage/file-saver.ts";
-import { createFolderStorage } from "./storage/file-storage.ts";
+import { createBrowserStorage, createFolderStorage } from "./storage/file-storage.ts";
 import { arrangeHistory } from "./storage/history-rows.ts";
 import { applyOutsideText, undoHistory } from "./undo-history.ts";
 
@@ -226,6 +226,21 @@ test("any change from elsewhere is announced with the version before, until it i
   book.saver.settle(file);
   await book.sync();
   expect(book.saver.conflicts.size).toBe(0);
+});
+
+test("in a hosted book, the version before is the one that was last typed in this tab", async () => {
+  let refresh = () => {};
+  const storage = createBrowserStorage(slug, { [file]: stub });
+  const saver = new FileSaver(slug, { ...storage, onChange: (listener) => (refresh = listener) }, () => {});
+  await saver.start();
+  for (const round of [1, 2]) {
+    saver.edit(file, `// Mine ${round}.`);
+    await saver.flush();
+    await storage.write(file, `// Theirs ${round}.`, `// Mine ${round}.`, "before typing");
+    refresh();
+    await saver.flush();
+    expect(saver.conflicts.get(file)).toBe(`// Mine ${round}.`);
+  }
 });
 
 test.each([

@@ -226,7 +226,8 @@ export class FileSaver {
       const before = this.#saved.get(file);
       // For a file with an unsaved edit, the compare-and-set will detect the change.
       if (this.#unsaved.has(file) || (text === before && invalid[file] === wasInvalid[file])) continue;
-      if (before !== undefined && file !== replaced && !this.conflicts.has(file))
+      const isVersionBefore = !this.conflicts.has(file) || this.#typed.get(file) === before;
+      if (before !== undefined && file !== replaced && isVersionBefore)
         this.conflicts.set(file, wasInvalid[file] ?? before);
       if (text === undefined) this.#saved.delete(file);
       else this.#saved.set(file, text);

@@ -61,7 +61,7 @@ const causes = new Map<string, string>([
   ["before another program changed it", "What you typed here, before another editor saved the file"],
   [editReasons.typing, "The file as it was before you typed here"],
   ["your edit that conflicted", "What you typed here while the file was being saved elsewhere"],
-  ["from another tab or program", "What was saved elsewhere, before you restored the version before"],
+  ["from another tab or program", "Before you took back a change from elsewhere"],
   [editReasons.undo, "Before you pressed Undo or Redo"],
   [editReasons.undoneTyping, "Before you pressed Undo or Redo"],
   ["before the undo", "Before you took back a skip"],
