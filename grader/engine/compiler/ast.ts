@@ -66,9 +66,12 @@ export const canHaveSource = createTypeGuard(
 export class ParseError extends Error {
   override readonly name = "ParseError";
   readonly line: number;
-  constructor(reason: string, line: number) {
+  /** The index in the text, if it is known. */
+  readonly position: number | undefined;
+  constructor(reason: string, line: number, position?: number) {
     super(reason);
     this.line = line;
+    this.position = position;
   }
 }
 
@@ -88,7 +91,7 @@ export function parse(
   } catch (error) {
     const { message, pos } = error as { message: string; pos?: number };
     const reason = message.replace(/^Parse failed with .*:\s*/, "").split("\n")[0] ?? "syntax error";
-    throw new ParseError(reason, getLineNumber(text, pos ?? 0));
+    throw new ParseError(reason, getLineNumber(text, pos ?? 0), pos);
   }
 }
 

@@ -37,7 +37,15 @@ test.each([
   expect(compile(`\n${code}`)?.error).toContain(message);
 });
 
-test.each(["const cl\ufffd = 1;", "\ufffd\ufffdconst a = 1;", "f({ \ufffdt\ufffd: 1 });", "c\0o\0n\0s\0t\0"])(
+test.each([
+  "const cl\ufffd = 1;",
+  "\ufffd\ufffdconst a = 1;",
+  "f({ \ufffdt\ufffd: 1 });",
+  "f('🙂é', a.cl\ufffd);",
+  "class A { #cl\ufffd = 1 }",
+  "let a: Cl\ufffd;",
+  "c\0o\0n\0s\0t\0",
+])(
   "a byte that isn't valid text is reported on the line where it stops the parser, with the cure: %j",
   (code) => {
     expect(compile(`// Zo\ufffd\nconst b = "\ufffd";\n${code}`)).toMatchObject({
@@ -53,6 +61,14 @@ test("such a byte in a comment or a string is neither an error nor blamed for on
   expect(compile(`${code}const a = ;`)?.error).toBe("main.ts:3 does not parse: unexpected token.");
   expect(compile(`${code}const a = ;`)).not.toHaveProperty("hasInvalidText");
 });
+
+test.each(["const a = ; // Zo\ufffd", 'f("\ufffd🙂", ;', "/* \ufffd */ const a = ;"])(
+  "such a byte isn't blamed for another error on its line: %j",
+  (code) => {
+    expect(compile(code)?.error).toBe("main.ts:1 does not parse: unexpected token.");
+    expect(compile(code)).not.toHaveProperty("hasInvalidText");
+  },
+);
 
 test("a missing brace is traced back to the block that it should close", () => {
   const code = "class A {\n  f() {\n    if (1) {\n      g();\n    h();\n  }\n}\n";

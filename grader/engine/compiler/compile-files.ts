@@ -120,16 +120,16 @@ function compileFile(
 }
 
 const invalidTextAdvice =
-  "That line has bytes that aren't valid UTF-8, as when an accent is saved as Windows-1252. " +
+  "That line has a character that couldn't be read, as when an accent is saved as Windows-1252. " +
   "Save the file as UTF-8, and retype any letter that shows as \ufffd.";
 
-/** Returns the line of the first syntax error, if that line has bytes that aren't valid text. */
+/** Returns the line of the first syntax error, if the error is at a character that couldn't be read. */
 function findInvalidTextLine(source: string): number | undefined {
   try {
     // The parser gives no position for U+FFFD, but it does for any other character that can't be in a name.
     parse(source.replaceAll("\ufffd", "¤"));
   } catch (error) {
-    if (error instanceof ParseError && /[\0\ufffd]/.test(source.split("\n")[error.line - 1] ?? ""))
+    if (error instanceof ParseError && /[\0\ufffd]/.test(source[error.position ?? -1] ?? ""))
       return error.line;
   }
   return undefined;
