@@ -103,7 +103,7 @@ describeBook("the editor never loses work", () => {
       await page.getByRole("button", { name }).click();
     await expectCode(page, "// ours");
     await page.reload();
-    await restoreVersion(page, /saved elsewhere, before you restored/);
+    await restoreVersion(page, /took back a change from elsewhere/);
     await expectCode(page, "// theirs");
   });
 
