@@ -18,7 +18,7 @@ import {
 import { describePassingCode, findPassingCode } from "#engine/progress/passing-code.ts";
 import { noProgressNote, planProgressImport } from "#engine/progress/transfer.ts";
 import { pluralize } from "#lib/text";
-import { isValidText } from "#support/decode-text.ts";
+import { encodeLosslessly, isValidText } from "#support/decode-text.ts";
 import { readBrowserFiles } from "./file-storage.ts";
 import { saveCurrentPasses } from "./passes.ts";
 import { WorkspaceFiles } from "./workspace-files.ts";
@@ -28,10 +28,13 @@ const reservedLength = 300_000;
 
 /** Downloads the changed and added files of all chapters, including unsaved edits, and the progress. */
 export async function exportWork(): Promise<void> {
-  const files = isLocalServer ? new Map<string, string>() : readBrowserFiles();
-  for (const workspace of await WorkspaceFiles.listOpen())
-    for (const [file, text] of Object.entries(isLocalServer ? workspace.changed : workspace.saver.unsaved))
-      files.set(["exercises", workspace.slug, file].filter(Boolean).join("/"), text);
+  const files = new Map<string, string | Uint8Array>(isLocalServer ? [] : readBrowserFiles());
+  for (const { slug, changed, saver } of await WorkspaceFiles.listOpen())
+    for (const [file, text] of Object.entries(isLocalServer ? changed : saver.unsaved)) {
+      const exactText = saver.invalid[file];
+      const path = ["exercises", slug, file].filter(Boolean).join("/");
+      files.set(path, exactText === undefined ? text : encodeLosslessly(exactText));
+    }
   const archive = packWork({ files, progress: readProgress() });
   const href = URL.createObjectURL(new Blob([archive as BlobPart], { type: "application/zip" }));
   createElement("a", { href, download: formatArchiveName(new Date()) }).click();

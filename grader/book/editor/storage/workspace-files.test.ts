@@ -1,0 +1,44 @@
+/* Opens a chapter under a stand-in for `npm start`, with one file that is saved as Windows-1252. */
+import { unzipSync } from "fflate";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { hashString } from "#lib/random";
+import { decodeLosslessly, decodeText } from "#support/decode-text.ts";
+import { exportWork } from "./transfer.ts";
+import { WorkspaceFiles } from "./workspace-files.ts";
+
+vi.mock("#book/client/local-api.ts", () => ({ isLocalServer: true, onFileSaved() {} }));
+vi.mock("#book/client/course-path.ts", () => ({ course: {} }));
+vi.mock("#book/client/create-element.ts", () => ({ createElement: () => ({ click() {} }) }));
+vi.mock("#book/client/progress-store.ts", () => ({ readProgress: () => ({}) }));
+vi.mock("#book/client/progress.ts", () => ({
+  waitForScores: async () => [{ part: "90.1", status: "passed", code: { files: ["add.ts"] } }],
+}));
+vi.mock("#book/client/code-check.ts", () => ({
+  loadStubs: async () => ({ "add.ts": "" }),
+  checkCode: async ({ texts }) => ({
+    "90.1": { code: { fingerprint: hashString(texts["add.ts"].replace(/\/\/.*/, "")) } },
+  }),
+}));
+
+const slug = "90-counter";
+const bytes = Buffer.from('add("é");', "latin1");
+
+beforeEach(() => {
+  const files = { texts: { "add.ts": decodeText(bytes) }, invalid: { "add.ts": decodeLosslessly(bytes) } };
+  vi.stubGlobal("fetch", async (url: string) => Response.json(url.startsWith("./exercises") ? files : {}));
+  vi.stubGlobal("localStorage", {});
+  vi.stubGlobal("document", { addEventListener() {} });
+  vi.stubGlobal("addEventListener", () => {});
+});
+afterEach(() => {
+  vi.unstubAllGlobals();
+  vi.restoreAllMocks();
+});
+
+test("a download keeps the accents of a file that isn't valid text", async () => {
+  await WorkspaceFiles.open(slug);
+  const createUrl = vi.spyOn(URL, "createObjectURL");
+  await exportWork();
+  const archive = unzipSync(await (createUrl.mock.lastCall?.[0] as Blob).bytes());
+  expect(archive[`exercises/${slug}/add.ts`]).toEqual(new Uint8Array(bytes));
+});
