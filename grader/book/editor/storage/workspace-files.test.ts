@@ -42,3 +42,21 @@ test("a download keeps the accents of a file that isn't valid text", async () =>
   const archive = unzipSync(await (createUrl.mock.lastCall?.[0] as Blob).bytes());
   expect(archive[`exercises/${slug}/add.ts`]).toEqual(new Uint8Array(bytes));
 });
+
+test.each([
+  ['add("é"); // A comment.', 0],
+  ['add("è");', 1],
+])("restoring %s warns about the pass only if its code differs", async (code, warnings) => {
+  const confirm = vi.fn(() => false);
+  vi.stubGlobal("confirm", confirm);
+  const version = Buffer.from(code, "latin1");
+  const backup = {
+    text: decodeText(version),
+    exactText: decodeLosslessly(version),
+    checksum: 1,
+    time: 1,
+    reason: "",
+  };
+  await (await WorkspaceFiles.open(slug)).replace("add.ts", backup, "before restoring a backup");
+  expect(confirm).toHaveBeenCalledTimes(warnings);
+});

@@ -171,7 +171,10 @@ export class WorkspaceFiles {
   ): Promise<boolean> {
     await this.flush();
     const changes = new Map(
-      [...texts].map(([file, version]) => [toExercisePath(this.slug, file), getText(version)]),
+      [...texts].map(([file, version]) => [
+        toExercisePath(this.slug, file),
+        typeof version === "string" ? version : (version.exactText ?? version.text),
+      ]),
     );
     const passes = (await waitForScores()).filter(({ change }) => !change);
     const passing = await findPassingCode(changes, passes, [this.slug], WorkspaceFiles.fingerprint);
