@@ -312,9 +312,11 @@ test("resetting a file that isn't valid text is no change from elsewhere", async
 test("the history lists each design that passed with all of its files, even a deleted one, and folds what Undo replaced", async () => {
   const book = await Workbench.open();
   for (const fingerprint of [1, -2])
-    for (const name of [file, "helper.ts"])
-      await book.storage.addPassedFile(name, `// ${name} ${fingerprint}`, { part: "90.1", fingerprint });
-  await book.storage.addPassedFile(file, "// Step 1.", { part: "90.1", step: 1 });
+    await book.storage.addPass(
+      { [file]: `// add.ts ${fingerprint}`, "helper.ts": `// helper.ts ${fingerprint}` },
+      { part: "90.1", fingerprint },
+    );
+  await book.storage.addPass({ [file]: "// Step 1." }, { part: "90.1", step: 1 });
   for (const text of ["a", "b", "c"]) book.type(text, 0);
   do await book.sync();
   while (book.run(undo));

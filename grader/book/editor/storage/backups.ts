@@ -59,16 +59,29 @@ export function listPasses(slug: string): PassBackup[] {
   });
 }
 
-/** Saves a file as it was when it passed. Returns whether the backup will outlive the page. */
-export function addPassedFile(slug: string, file: string, text: string, pass: CodePass): boolean {
-  const prefix = getPassPrefix(slug, file);
-  const old = readStoredJson<FileBackup>(prefix + formatPassName(pass));
-  if (old && old.text !== text) addBackup(slug, file, old.text, old.reason);
+/** Stores all the files of a pass, or none of them. Returns whether the backup will outlive the page. */
+export function addPass(slug: string, texts: { readonly [file: string]: string }, pass: CodePass): boolean {
+  const files = Object.entries(texts).map(([file, text]) => {
+    const prefix = getPassPrefix(slug, file);
+    const key = prefix + formatPassName(pass);
+    const old = readStoredJson<FileBackup>(key);
+    if (old && old.text !== text) addBackup(slug, file, old.text, old.reason);
+    return { prefix, key, text, old };
+  });
   makeRoom();
-  const backup: FileBackup = { text, time: Date.now(), reason: describeCodePass(pass) };
-  if (!writeStored(prefix + formatPassName(pass), backup)) return false;
-  const names = listStoredKeys(prefix).map((key) => key.slice(prefix.length));
-  for (const name of listSuperseded(pass, names)) removeStored(prefix + name);
+  const details = { time: Date.now(), reason: describeCodePass(pass) };
+  const results = files.map(({ key, text }) => writeStored(key, { text, ...details } satisfies FileBackup));
+  if (results.includes(false)) {
+    // A pass that is only in memory is whole, for as long as it lasts.
+    if (!results.includes(true)) return false;
+    for (const { key } of files) removeStored(key);
+    for (const { key, old } of files) if (old) writeStored(key, old);
+    return false;
+  }
+  for (const { prefix } of files) {
+    const names = listStoredKeys(prefix).map((key) => key.slice(prefix.length));
+    for (const name of listSuperseded(pass, names)) removeStored(prefix + name);
+  }
   return true;
 }
 
@@ -97,6 +110,7 @@ const getTime = (key: string) => Number(/\d*$/.exec(key)?.[0]);
 /** Lists the keys of each pass that a later one of its part has followed, oldest first. */
 function listEarlierPasses(): string[][] {
   const passes = [...groupPassKeys("passed/").values()]
+    .filter((keys) => !keys.some(isUnstored))
     .map((keys) => ({ keys, ...readStoredJson<FileBackup>(keys[0] ?? "") }))
     .sort((a, b) => (a.time ?? 0) - (b.time ?? 0));
   return passes

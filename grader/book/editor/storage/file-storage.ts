@@ -14,7 +14,7 @@ import {
 import type { FileBackup, PassBackup } from "#engine/course/backups/backup-store.ts";
 import { type CodePass, formatPassName } from "#engine/course/backups/passed-code.ts";
 import { parseJsonOrNull } from "#engine/progress/record.ts";
-import { addBackup, addPassedFile, listBackups, listPasses } from "./backups.ts";
+import { addBackup, addPass, listBackups, listPasses } from "./backups.ts";
 
 /** The text of each file, keyed by file name. */
 export type FileContents = { readonly [file: string]: string };
@@ -38,8 +38,8 @@ export interface FileStorage {
   writeConflict(file: string, text: string | undefined): Promise<unknown>;
   /** Keeps a version of a file, and returns whether it will outlive the page. */
   addBackup(file: string, text: string, reason: string): Promise<boolean>;
-  /** Like `addBackup`, for a version that has passed. */
-  addPassedFile(file: string, text: string, pass: CodePass): Promise<boolean>;
+  /** Like `addBackup`, for all the files of a pass. */
+  addPass(texts: FileContents, pass: CodePass): Promise<boolean>;
   /** Returns a file's backups, in no particular order. */
   listBackups(file: string): Promise<FileBackup[]>;
   /** Returns the chapter's passes, in no particular order. */
@@ -88,7 +88,7 @@ export function createBrowserStorage(slug: string, stubs: FileContents): FileSto
     readConflicts: async () => readBrowserConflicts(slug),
     writeConflict: async (file, text) => writeBrowserConflict(slug, file, text),
     addBackup: async (file, text, reason) => addBackup(slug, file, text, reason),
-    addPassedFile: async (file, text, pass) => addPassedFile(slug, file, text, pass),
+    addPass: async (texts, pass) => addPass(slug, texts, pass),
     listBackups: async (file) => {
       const { text } = Object(parseJsonOrNull(readUnprefixed(prefix + file)));
       const isOther = typeof text === "string" && text !== readText(file);
@@ -176,8 +176,13 @@ export function createFolderStorage(slug: string): FileStorage {
     },
     addBackup: (file, text, reason) =>
       postBackup(file, text, reason).catch(() => addBackup(slug, file, text, reason)),
-    addPassedFile: (file, text, pass) =>
-      postBackup(file, text, formatPassName(pass)).catch(() => addPassedFile(slug, file, text, pass)),
+    addPass: (texts, pass) =>
+      Promise.all(
+        Object.entries(texts).map(([file, text]) => postBackup(file, text, formatPassName(pass))),
+      ).then(
+        () => true,
+        () => addPass(slug, texts, pass),
+      ),
     listBackups: async (file) => [
       ...(await request<FileBackup[]>(`backups/${slug}/${file}`).catch(() => [])),
       ...listBackups(slug, file),

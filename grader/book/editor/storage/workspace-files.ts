@@ -214,10 +214,8 @@ export class WorkspaceFiles {
 
   /** Backs up the `needed` ones among some texts that have passed. */
   async savePass(texts: FileContents, needed: readonly string[], pass: CodePass): Promise<void> {
-    const results = await Promise.all(
-      needed.map((file) => this.#storage.addPassedFile(file, texts[file] ?? "", pass)),
-    );
-    this.isPassUnsaved = results.includes(false);
+    const files = Object.fromEntries(needed.map((file) => [file, texts[file] ?? ""]));
+    this.isPassUnsaved = !(await this.#storage.addPass(files, pass));
     this.#notify();
   }
 
