@@ -1,6 +1,7 @@
 /* Decides what a file's history lists, and in which order. */
 import type { FileBackup, PassBackup } from "#engine/course/backups/backup-store.ts";
 import { editReasons } from "#engine/course/backups/edit-reasons.ts";
+import { joinWords } from "#lib/text";
 
 /** The sections of a file's history, each with the newest first. */
 export interface HistoryRows {
@@ -54,6 +55,14 @@ function isRepeatedBy({ part, step, fingerprint, files }: PassBackup, other: Pas
   if (step !== undefined || fingerprint !== undefined) return false;
   const isSame = Object.entries(files).every(([file, { text }]) => other.files[file]?.text === text);
   return other.part === part && other.fingerprint !== undefined && isSame;
+}
+
+/** Names the files that restoring a pass would change, given a function that returns each one's exact text now. */
+export function describePassFiles({ files }: PassBackup, getExactText: (file: string) => string): string {
+  const changed = Object.entries(files).flatMap(([file, { text, exactText = text }]) =>
+    exactText === getExactText(file) ? [] : file,
+  );
+  return changed.length > 0 ? ` · replaces ${joinWords(changed)}` : "";
 }
 
 /** Explains the stored reasons that aren't plain by themselves. */

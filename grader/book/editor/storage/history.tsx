@@ -5,12 +5,17 @@ import type { FileBackup, PassBackup } from "#engine/course/backups/backup-store
 import { describeCodePass, formatPassName } from "#engine/course/backups/passed-code.ts";
 import { summarizeFigures } from "#engine/report/cost-table.ts";
 import { diffFile } from "#engine/skip/step-edit.ts";
-import { joinWords } from "#lib/text";
 import { decodeText, encodeLosslessly } from "#support/decode-text.ts";
 import { EditView } from "../results/skip.tsx";
 import type { WorkbenchModel } from "../use-workbench.ts";
 import { findPass } from "./backups.ts";
-import { arrangeHistory, describeCause, getPassTime, type HistoryRows } from "./history-rows.ts";
+import {
+  arrangeHistory,
+  describeCause,
+  describePassFiles,
+  getPassTime,
+  type HistoryRows,
+} from "./history-rows.ts";
 import { saveCurrentPasses } from "./passes.ts";
 
 const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
@@ -76,8 +81,8 @@ export function FileHistory(model: WorkbenchModel) {
   const renderPass = (pass: PassBackup) => {
     const figures = readProgress().figures[`${pass.part}/${pass.fingerprint}`];
     const title = `✓ ${describeCodePass(pass).replace("p", "P")}${figures ? ` · ${summarizeFigures(figures)}` : ""}`;
-    const written = Object.keys(pass.files).filter((name) => pass.files[name]?.text !== workspace.stub(name));
-    const facts = `${formatTime(getPassTime(pass))} · ${joinWords(written)}`;
+    const facts =
+      formatTime(getPassTime(pass)) + describePassFiles(pass, (name) => workspace.exactText(name));
     return <Row key={formatPassName(pass)} model={model} files={pass.files} title={title} facts={facts} />;
   };
   const renderVersion = (version: FileBackup, i: number, all: readonly FileBackup[]) => {

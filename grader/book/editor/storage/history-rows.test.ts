@@ -1,0 +1,11 @@
+import { expect, test } from "vitest";
+import { describePassFiles } from "./history-rows.ts";
+
+const toBackup = (text: string) => ({ text, time: 1, reason: "passed 04.2" });
+const files = { "quorum.ts": toBackup("// Mine."), "hints.ts": toBackup("// The stub.") };
+
+test("a pass's row names each file that restoring it replaces, even with a stub", () => {
+  const pass = { part: "04.2", fingerprint: 1, files };
+  expect(describePassFiles(pass, () => "// Mine.")).toBe(" · replaces hints.ts");
+  expect(describePassFiles(pass, (file) => files[file].text)).toBe("");
+});
