@@ -9,3 +9,9 @@ test("a pass's row names each file that restoring it replaces, even with a stub"
   expect(describePassFiles(pass, () => "// Mine.")).toBe(" · replaces hints.ts");
   expect(describePassFiles(pass, (file) => files[file].text)).toBe("");
 });
+
+test("a pass from release 2.4 says which files it has", () => {
+  expect(describePassFiles({ part: "04.2", files }, (file) => files[file].text)).toBe(
+    " · saved by an earlier release, with only quorum.ts and hints.ts",
+  );
+});

@@ -58,11 +58,17 @@ function isRepeatedBy({ part, step, fingerprint, files }: PassBackup, other: Pas
 }
 
 /** Names the files that restoring a pass would change, given a function that returns each one's exact text now. */
-export function describePassFiles({ files }: PassBackup, getExactText: (file: string) => string): string {
+export function describePassFiles(
+  { step, fingerprint, files }: PassBackup,
+  getExactText: (file: string) => string,
+): string {
   const changed = Object.entries(files).flatMap(([file, { text, exactText = text }]) =>
     exactText === getExactText(file) ? [] : file,
   );
-  return changed.length > 0 ? ` · replaces ${joinWords(changed)}` : "";
+  // Releases up to 2.4 left out the files of other parts, even if the pass needed them.
+  const isOld = step === undefined && fingerprint === undefined;
+  const origin = isOld ? ` · saved by an earlier release, with only ${joinWords(Object.keys(files))}` : "";
+  return origin + (changed.length > 0 ? ` · replaces ${joinWords(changed)}` : "");
 }
 
 /** Explains the stored reasons that aren't plain by themselves. */
