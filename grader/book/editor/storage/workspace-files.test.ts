@@ -15,7 +15,7 @@ vi.mock("#book/client/progress.ts", () => ({
 }));
 vi.mock("#book/client/code-check.ts", () => ({
   loadStubs: async () => ({ "add.ts": "" }),
-  checkCode: async ({ texts }) => ({
+  checkCode: async ({ texts }: { texts: { "add.ts": string } }) => ({
     "90.1": { code: { fingerprint: hashString(texts["add.ts"].replace(/\/\/.*/, "")) } },
   }),
 }));
@@ -26,6 +26,7 @@ const bytes = Buffer.from('add("é");', "latin1");
 beforeEach(() => {
   const files = { texts: { "add.ts": decodeText(bytes) }, invalid: { "add.ts": decodeLosslessly(bytes) } };
   vi.stubGlobal("fetch", async (url: string) => Response.json(url.startsWith("./exercises") ? files : {}));
+  vi.stubGlobal("reportError", (error: Error) => expect.soft(error).toBeUndefined());
   vi.stubGlobal("localStorage", {});
   vi.stubGlobal("document", { addEventListener() {} });
   vi.stubGlobal("addEventListener", () => {});
@@ -39,7 +40,7 @@ test("a download keeps the accents of a file that isn't valid text", async () =>
   await WorkspaceFiles.open(slug);
   const createUrl = vi.spyOn(URL, "createObjectURL");
   await exportWork();
-  const archive = unzipSync(await (createUrl.mock.lastCall?.[0] as Blob).bytes());
+  const archive = unzipSync(await (createUrl.mock.lastCall![0] as Blob).bytes());
   expect(archive[`exercises/${slug}/add.ts`]).toEqual(new Uint8Array(bytes));
 });
 
