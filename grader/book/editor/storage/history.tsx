@@ -108,7 +108,7 @@ export function FileHistory(model: WorkbenchModel) {
       <h2>{file}</h2>
       <p>
         {Object.values(rows).flat().length > 0
-          ? "Choose a version to see what it changes. A pass comes back with the files that were saved with it, and what you replace is kept here too."
+          ? "Choose a version to see what it changes. A pass comes back with its saved files, and what you replace is kept here too."
           : "There is no earlier version yet. One is kept when your code passes, and before anything but your typing replaces it."}
       </p>
       <ol>{rows.passes.map(renderPass)}</ol>

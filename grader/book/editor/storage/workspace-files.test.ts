@@ -16,7 +16,7 @@ vi.mock("#book/client/progress.ts", () => ({
 vi.mock("#book/client/code-check.ts", () => ({
   loadStubs: async () => ({ "add.ts": "" }),
   checkCode: async ({ texts }: { texts: { "add.ts": string } }) => ({
-    "90.1": { code: { fingerprint: hashString(texts["add.ts"].replace(/\/\/.*/, "")) } },
+    "90.1": { code: { fingerprint: hashString(texts["add.ts"].replace(/ \/\/.*/, "")) } },
   }),
 }));
 
