@@ -10,7 +10,7 @@ import { createLocalApi } from "#book/server/local-api.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { FileSaver } from "./storage/file-saver.ts";
-import { createFolderStorage } from "./storage/file-storage.ts";
+import { createBrowserStorage, createFolderStorage } from "./storage/file-storage.ts";
 import { arrangeHistory } from "./storage/history-rows.ts";
 import { applyOutsideText, undoHistory } from "./undo-history.ts";
 
@@ -21,7 +21,12 @@ const options = { seed: inject("baseSeed"), numRuns: inject("tier") === "full" ?
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-  vi.stubGlobal("localStorage", Object.create({ getItem: () => null, setItem() {}, removeItem() {} }));
+  const stored = Object.create({
+    getItem: (key: string) => stored[key] ?? null,
+    setItem: (key: string, text: string) => Object.assign(stored, { [key]: text }),
+    removeItem: (key: string) => delete stored[key],
+  });
+  vi.stubGlobal("localStorage", stored);
   vi.stubGlobal("document", { addEventListener() {} });
   for (const name of ["addEventListener", "dispatchEvent"]) vi.stubGlobal(name, () => true);
   vi.stubGlobal("reportError", (error: Error) => expect.soft(error).toBeUndefined());
@@ -181,6 +186,17 @@ test("an Undo that meets an unnoticed save from elsewhere leaves that save as it
   expect(book.disk).toBe(`// Mine.\n${stub}// Theirs.\n`);
 });
 
+test("an Undo that a closed tab left unsaved isn't merged into a later save from elsewhere", async () => {
+  const book = await Workbench.open();
+  book.type("// Mine.\n", 0);
+  await book.sync();
+  book.run(undo);
+  writeFileSync(book.path, `// Mine.\n${stub}// Theirs.\n`);
+  await book.reload();
+  await book.sync();
+  expect([book.disk, book.saver.conflicts.get(file)]).toEqual([`// Mine.\n${stub}// Theirs.\n`, stub]);
+});
+
 test("unsaved typing stays in the file if the other editor changed other lines, and is offered otherwise", async () => {
   const book = await Workbench.open();
   book.type("// Mine.\n", 0);
@@ -212,6 +228,21 @@ test("any change from elsewhere is announced with the version before, until it i
   expect(book.saver.conflicts.size).toBe(0);
 });
 
+test("in a hosted book, the version before is the one that was last typed in this tab", async () => {
+  let refresh = () => {};
+  const storage = createBrowserStorage(slug, { [file]: stub });
+  const saver = new FileSaver(slug, { ...storage, onChange: (listener) => (refresh = listener) }, () => {});
+  await saver.start();
+  for (const round of [1, 2]) {
+    saver.edit(file, `// Mine ${round}.`);
+    await saver.flush();
+    await storage.write(file, `// Theirs ${round}.`, `// Mine ${round}.`, "before typing");
+    refresh();
+    await saver.flush();
+    expect(saver.conflicts.get(file)).toBe(`// Mine ${round}.`);
+  }
+});
+
 test.each([
   ["2.3", "// Mine."],
   ["2.4", JSON.stringify({ base: stub, text: "// Mine.", stale: "", displacedBy: stub })],
@@ -220,6 +251,25 @@ test.each([
   writeFileAtomic(join(book.root, ".workbook/backups/conflicts/exercises", slug, file), stored);
   await book.reload();
   expect(book.saver.conflicts.get(file)).toBe("// Mine.");
+});
+
+test("a Windows-1252 file that release 2.3 saved last wasn't changed elsewhere", async () => {
+  const book = await Workbench.open(Buffer.from("// é\r\n", "latin1"));
+  writeFileAtomic(
+    join(book.root, ".workbook/backups/last-saved-in-the-book/exercises", slug, file),
+    "// é\n",
+  );
+  await book.reload();
+  expect([book.saver.conflicts.size, await book.storage.listBackups(file)]).toEqual([0, []]);
+});
+
+test("the book's save is kept when another editor only changes its encoding", async () => {
+  const book = await Workbench.open();
+  book.type("// é\n", 0);
+  for (let i = 0; i < 2; i++) await book.sync();
+  await book.saveElsewhere(Buffer.from(book.disk, "latin1"));
+  expect(book.saver.conflicts.get(file)).toBe(`// é\n${stub}`);
+  expect((await book.storage.listBackups(file)).map(({ text }) => text)).toContain(`// é\n${stub}`);
 });
 
 test("a file that isn't valid text keeps its bytes, and a change of one accent leaves a version to restore", async () => {
@@ -240,12 +290,33 @@ test("a file that isn't valid text keeps its bytes, and a change of one accent l
   expect(book.saver.invalid).toEqual({});
 });
 
+test.each([
+  ["changes an accent", Buffer.from("// è\n", "latin1")],
+  ["destroys the accents", Buffer.from("// \ufffd\n")],
+])("a save from elsewhere that only %s is announced until the bytes are back", async (_, theirs) => {
+  const book = await Workbench.open(Buffer.from("// é\n", "latin1"));
+  await book.saveElsewhere(theirs);
+  const [backup] = await book.storage.listBackups(file);
+  expect([...book.saver.conflicts]).toEqual([[file, backup?.exactText]]);
+  await book.saver.restore(file, backup!, "from another tab or program");
+  expect(book.saver.conflicts.size).toBe(0);
+});
+
+test("resetting a file that isn't valid text is no change from elsewhere", async () => {
+  const book = await Workbench.open(Buffer.from("// é\n", "latin1"));
+  book.saver.replace(file, stub, "before the reset");
+  await book.sync();
+  expect([book.disk, book.saver.conflicts.size]).toEqual([stub, 0]);
+});
+
 test("the history lists each design that passed with all of its files, even a deleted one, and folds what Undo replaced", async () => {
   const book = await Workbench.open();
   for (const fingerprint of [1, -2])
-    for (const name of [file, "helper.ts"])
-      await book.storage.addPassedFile(name, `// ${name} ${fingerprint}`, { part: "90.1", fingerprint });
-  await book.storage.addPassedFile(file, "// Step 1.", { part: "90.1", step: 1 });
+    await book.storage.addPass(
+      { [file]: `// add.ts ${fingerprint}`, "helper.ts": `// helper.ts ${fingerprint}` },
+      { part: "90.1", fingerprint },
+    );
+  await book.storage.addPass({ [file]: "// Step 1." }, { part: "90.1", step: 1 });
   for (const text of ["a", "b", "c"]) book.type(text, 0);
   do await book.sync();
   while (book.run(undo));

@@ -1,6 +1,7 @@
 /* Decides what a file's history lists, and in which order. */
 import type { FileBackup, PassBackup } from "#engine/course/backups/backup-store.ts";
 import { editReasons } from "#engine/course/backups/edit-reasons.ts";
+import { joinWords } from "#lib/text";
 
 /** The sections of a file's history, each with the newest first. */
 export interface HistoryRows {
@@ -56,12 +57,26 @@ function isRepeatedBy({ part, step, fingerprint, files }: PassBackup, other: Pas
   return other.part === part && other.fingerprint !== undefined && isSame;
 }
 
+/** Names the files that restoring a pass would change, given a function that returns each one's exact text now. */
+export function describePassFiles(
+  { step, fingerprint, files }: PassBackup,
+  getExactText: (file: string) => string,
+): string {
+  const changed = Object.entries(files).flatMap(([file, { text, exactText = text }]) =>
+    exactText === getExactText(file) ? [] : file,
+  );
+  // Releases up to 2.4 left out the files of other parts, even if the pass needed them.
+  const isOld = step === undefined && fingerprint === undefined;
+  const origin = isOld ? ` · saved by an earlier release, with only ${joinWords(Object.keys(files))}` : "";
+  return origin + (changed.length > 0 ? ` · replaces ${joinWords(changed)}` : "");
+}
+
 /** Explains the stored reasons that aren't plain by themselves. */
 const causes = new Map<string, string>([
   ["before another program changed it", "What you typed here, before another editor saved the file"],
   [editReasons.typing, "The file as it was before you typed here"],
   ["your edit that conflicted", "What you typed here while the file was being saved elsewhere"],
-  ["from another tab or program", "What was saved elsewhere, before you restored the version before"],
+  ["from another tab or program", "Before you took back a change from elsewhere"],
   [editReasons.undo, "Before you pressed Undo or Redo"],
   [editReasons.undoneTyping, "Before you pressed Undo or Redo"],
   ["before the undo", "Before you took back a skip"],

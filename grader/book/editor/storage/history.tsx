@@ -5,18 +5,25 @@ import type { FileBackup, PassBackup } from "#engine/course/backups/backup-store
 import { describeCodePass, formatPassName } from "#engine/course/backups/passed-code.ts";
 import { summarizeFigures } from "#engine/report/cost-table.ts";
 import { diffFile } from "#engine/skip/step-edit.ts";
-import { joinWords } from "#lib/text";
+import { decodeText, encodeLosslessly } from "#support/decode-text.ts";
 import { EditView } from "../results/skip.tsx";
 import type { WorkbenchModel } from "../use-workbench.ts";
 import { findPass } from "./backups.ts";
-import { arrangeHistory, describeCause, getPassTime, type HistoryRows } from "./history-rows.ts";
+import {
+  arrangeHistory,
+  describeCause,
+  describePassFiles,
+  getPassTime,
+  type HistoryRows,
+} from "./history-rows.ts";
 import { saveCurrentPasses } from "./passes.ts";
 
 const timeFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
 const formatTime = (time: number) => (time === 0 ? "Time unknown" : timeFormat.format(time));
 
 const changesNote = "Restoring removes the lines with a minus, and adds those with a plus.";
-const noChangesNote = "This differs from your code at most in blank lines, line endings or encoding.";
+const noChangesNote =
+  "This differs from your code at most in blank lines, line endings, encoding, or characters that show as \ufffd.";
 
 const reportFailure = ({ message }: Error) => alert(`The version couldn't be restored. ${message}`);
 
@@ -74,8 +81,8 @@ export function FileHistory(model: WorkbenchModel) {
   const renderPass = (pass: PassBackup) => {
     const figures = readProgress().figures[`${pass.part}/${pass.fingerprint}`];
     const title = `✓ ${describeCodePass(pass).replace("p", "P")}${figures ? ` · ${summarizeFigures(figures)}` : ""}`;
-    const written = Object.keys(pass.files).filter((name) => pass.files[name]?.text !== workspace.stub(name));
-    const facts = `${formatTime(getPassTime(pass))} · ${joinWords(written)}`;
+    const facts =
+      formatTime(getPassTime(pass)) + describePassFiles(pass, (name) => workspace.exactText(name));
     return <Row key={formatPassName(pass)} model={model} files={pass.files} title={title} facts={facts} />;
   };
   const renderVersion = (version: FileBackup, i: number, all: readonly FileBackup[]) => {
@@ -101,7 +108,7 @@ export function FileHistory(model: WorkbenchModel) {
       <h2>{file}</h2>
       <p>
         {Object.values(rows).flat().length > 0
-          ? "Choose a version to see what it changes. A pass comes back with all of its files, and what you replace is kept here too."
+          ? "Choose a version to see what it changes. A pass comes back with its saved files, and what you replace is kept here too."
           : "There is no earlier version yet. One is kept when your code passes, and before anything but your typing replaces it."}
       </p>
       <ol>{rows.passes.map(renderPass)}</ol>
@@ -119,14 +126,15 @@ export function OutsideChange(model: WorkbenchModel) {
   if (text === undefined) return <p>There is no change to show. The file's history has its versions.</p>;
   const restore = async () => {
     // A backup on disk also has the version's exact bytes.
-    const version = (await workspace.listBackups(file)).find((each) => each.text === text) ?? text;
+    const version =
+      (await workspace.listBackups(file)).find((each) => (each.exactText ?? each.text) === text) ?? text;
     if (await workspace.replace(file, version, "from another tab or program")) showPanel(undefined);
   };
-  const excerpts = diffFile(file, text, workspace.text(file));
+  const excerpts = diffFile(file, decodeText(encodeLosslessly(text)), workspace.text(file));
   const note =
     excerpts.length > 0
       ? "The lines with a minus were in the version before, and those with a plus are in the file now."
-      : "The file differs from the version before only in blank lines.";
+      : "The file differs from the version before only in blank lines, or in characters that show as \ufffd.";
   return (
     <div class="restoration">
       <p>

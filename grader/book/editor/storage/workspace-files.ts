@@ -171,7 +171,10 @@ export class WorkspaceFiles {
   ): Promise<boolean> {
     await this.flush();
     const changes = new Map(
-      [...texts].map(([file, version]) => [toExercisePath(this.slug, file), getText(version)]),
+      [...texts].map(([file, version]) => [
+        toExercisePath(this.slug, file),
+        typeof version === "string" ? version : (version.exactText ?? version.text),
+      ]),
     );
     const passes = (await waitForScores()).filter(({ change }) => !change);
     const passing = await findPassingCode(changes, passes, [this.slug], WorkspaceFiles.fingerprint);
@@ -211,10 +214,8 @@ export class WorkspaceFiles {
 
   /** Backs up the `needed` ones among some texts that have passed. */
   async savePass(texts: FileContents, needed: readonly string[], pass: CodePass): Promise<void> {
-    const results = await Promise.all(
-      needed.map((file) => this.#storage.addPassedFile(file, texts[file] ?? "", pass)),
-    );
-    this.isPassUnsaved = results.includes(false);
+    const files = Object.fromEntries(needed.map((file) => [file, texts[file] ?? ""]));
+    this.isPassUnsaved = !(await this.#storage.addPass(files, pass));
     this.#notify();
   }
 
