@@ -86,6 +86,20 @@ describeConfined("an exported assignment", () => {
     expect(output).toContain("bob, assignment 90: 10 → 8");
   });
 
+  test.each([
+    ["keeps its sections once it is due", "2024-02-14T23:59", "ada 10, bob 10"],
+    ["follows the roster if it isn't due yet", "2024-03-14T23:59", "ada 10, bob 8"],
+  ])("whose only download is taken back and restored %s", async (_, due, marks) => {
+    const extensions = [{ section: "Lab 2", days: 2 }];
+    set({ chapters: { ...chapters, 90: { due } }, extensions });
+    enroll("ada,Ada,Lab 1,", "bob,Bob,Lab 2,");
+    expect(await collectBoth()).toBe("ada 10, bob 10");
+    enroll("ada,Ada,Lab 2,", "bob,Bob,Lab 1,");
+    await commands.run(new Date("2024-02-28T09:00Z"), "undo", "1", `--class=${join(course.path, "class")}`);
+    set({ extensions });
+    expect(await collectBoth()).toBe(marks);
+  });
+
   test("keeps the work and the extension of a partner whose row is deleted", async () => {
     set({ extensions: [{ for: "ada", days: 2 }] });
     enroll("ada,Ada,,red", "bob,Bob,,red");

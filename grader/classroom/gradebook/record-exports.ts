@@ -20,11 +20,14 @@ export function recordExports(
   const { columns: kept, students } = log.exported ?? noExports;
   const numbered = new Set(
     all.flatMap((one) =>
-      one.assignments.flatMap(({ mark }) => (mark.points === undefined ? [] : mark.assignment)),
+      one.assignments.flatMap(({ mark, columns }) =>
+        mark.points === undefined || !columns[0] ? [] : mark.assignment,
+      ),
     ),
   );
   const exported = assignments
-    .filter(isStarted)
+    // Taking back every download reopens only an assignment that isn't due yet, which may have got one by mistake.
+    .filter((one) => isStarted(one) || !(Date.parse(one.due ?? "") > Date.parse(time)))
     .filter(
       ({ name, columns }) => numbered.has(name) || columns.some(({ slug }) => kept[getColumnKey(slug)]),
     );
