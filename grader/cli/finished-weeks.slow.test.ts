@@ -100,6 +100,22 @@ describeConfined("an exported assignment", () => {
     expect(await collectBoth()).toBe(marks);
   });
 
+  test.each([
+    ["extensions", { days: 2 }],
+    ["overrides", { adjust: 2, reason: "A closed lab." }],
+  ])("holds the marks of a section that is renamed in its %s, until --reassign", async (field, rule) => {
+    const name = (section: string) => {
+      set({ [field]: [{ section, chapter: "90", ...rule }] });
+      enroll("ada,Ada,Lab 1,", `bob,Bob,${section},`);
+    };
+    name("Lab 2");
+    expect(await collectBoth()).toBe("ada 10, bob 10");
+    name("Tue lab");
+    expect(await run("grade")).toBe("ada 10, bob held");
+    expect(output).toContain("--reassign");
+    expect(await run("grade", "--reassign")).toBe("ada 10, bob 10");
+  });
+
   test("keeps the work and the extension of a partner whose row is deleted", async () => {
     set({ extensions: [{ for: "ada", days: 2 }] });
     enroll("ada,Ada,,red", "bob,Bob,,red");

@@ -6,38 +6,54 @@
 
 import { pluralize } from "#lib/text";
 import { getColumnKey } from "../settings/columns.ts";
-import { type GradingPolicy, listExtensions, listNames } from "../settings/policy.ts";
-import { answersTo, type Student } from "../settings/roster.ts";
+import {
+  everyone,
+  type GradingPolicy,
+  listColumnRules,
+  listExtensions,
+  listNames,
+} from "../settings/policy.ts";
+import { answersTo, isSameName, type Student } from "../settings/roster.ts";
 import type { StandingMark } from "../store/export-record.ts";
 import { hashJson } from "../store/hash.ts";
 import { nameDoubt } from "../work/column-work.ts";
 import type { CountedAssignment, CountedColumn } from "./counted-work.ts";
 import type { MarkHold } from "./mark-types.ts";
 
-/** Hashes the entries of class.json that apply to a mark, and name its student, their team or one of its chapters. */
-function hashSettings(
-  policy: GradingPolicy,
-  { login }: Student,
-  { mark, columns }: CountedAssignment,
-): string {
+/**
+ * Hashes the entries of class.json that apply to a mark, and name its student, their team or one of its chapters. An entry for a
+ * section counts whichever that is, so that renaming a section asks for nothing.
+ */
+function hashSettings(policy: GradingPolicy, { login }: Student, { columns }: CountedAssignment): string {
   const { accept = [], setAside = [], owners = {} } = policy;
   const getLabel = (name: string) => name.split("#")[0];
-  const ofColumns = columns.map(({ mark: { column, submitter, override, adjustments, isExcused } }) => {
-    const { due, points, weight, parts, extraCredit, requiredStretch } =
-      policy.chapters[getColumnKey(column)] ?? {};
+  const ofColumns = columns.map(({ mark: { column, submitter, isExcused } }) => {
+    const key = getColumnKey(column);
+    const { due, points, weight, parts, extraCredit, requiredStretch } = policy.chapters[key] ?? {};
     const isNamed = (name: string) => answersTo(submitter, name);
-    const extensions = listExtensions(policy, submitter, column)
-      .filter((rule) => !rule.isFromPlatform)
-      .filter((rule) => listNames(rule.for).some(isNamed) || (rule.chapter && !rule.isForAllChapters));
+    const isOwn = (name: string) => [everyone, login, submitter.name].some((own) => isSameName(own, name));
+    const extensions = listExtensions(policy, submitter, column).filter(
+      (rule) => !rule.isFromPlatform && listNames(rule.for).some(isNamed),
+    );
+    const rules = listColumnRules(policy, column).filter(
+      (rule) => rule.section !== undefined || listNames(rule.for).some(isOwn),
+    );
     const labels = [login, submitter.name].map((name) => getLabel(nameDoubt(name)));
     return [
       [due, points, weight, parts, extraCredit, requiredStretch],
-      [override, adjustments, isExcused, extensions.map((rule) => rule.due ?? rule.days)],
+      [
+        isExcused,
+        [...extensions, ...rules].map(({ for: _names, section: _section, ...rule }) => ({
+          ...rule,
+          chapter: key,
+          isForAllChapters: undefined,
+        })),
+      ],
       [accept, setAside].map((names) => names.filter((name) => labels.includes(getLabel(name)))),
       Object.entries(owners).filter(([, owner]) => isNamed(owner)),
     ];
   });
-  return hashJson([mark.override, mark.adjustments, ofColumns]);
+  return hashJson(ofColumns);
 }
 
 function describeGround({ mark: { column, submission, due, excessSubmissions } }: CountedColumn): string {

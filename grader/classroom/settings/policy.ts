@@ -207,6 +207,24 @@ export function listExtensions(policy: GradingPolicy, submitter: Submitter, colu
   );
 }
 
+/** Returns the extensions and overrides in class.json that name a column or its assignment, whomever they are for. */
+export function listColumnRules(
+  { extensions = [], overrides = [] }: GradingPolicy,
+  column: string,
+): (ExtensionRule | MarkOverride)[] {
+  return [
+    ...extensions.filter(
+      (rule) =>
+        !rule.isFromPlatform &&
+        !rule.isForAllChapters &&
+        listNames(rule.chapter).includes(getColumnKey(column)),
+    ),
+    ...overrides.filter(({ chapter, assignment }) =>
+      (chapter ?? assignment)?.split("+").includes(getColumnKey(column)),
+    ),
+  ];
+}
+
 /** Returns the longest of a submitter's extensions for a column. */
 export function findExtension(
   policy: GradingPolicy,
