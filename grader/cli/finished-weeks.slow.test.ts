@@ -164,6 +164,32 @@ describeConfined("an exported assignment", () => {
   });
 });
 
+/** Removes what release 2.4 didn't store. */
+function downgrade(): void {
+  const { downloads } = JSON.parse(course.read("class/gradebook/downloads.json"));
+  for (const { table } of downloads) delete table.timeZone;
+  course.write("class/gradebook/downloads.json", JSON.stringify({ downloads }));
+  course.write("class/gradebook/format.json", '{ "version": 3 }');
+}
+
+describeConfined("a folder from release 2.4", () => {
+  test("takes a new time zone only once its local times have been read again", async () => {
+    const args = [`--class=${join(course.path, "class")}`];
+    await collectBoth();
+    downgrade();
+    await run("grade");
+    set({ timeZone: "Asia/Tokyo" });
+    expect(await run("grade")).toBe("ada held, bob 8");
+    expect(output).toContain("take back download 1");
+    expect(listNames("accept")).toEqual([]);
+    const refusal = await commands.run(new Date("2024-02-28T09:00Z"), "grade", "--reassign", ...args);
+    expect(refusal.output).toMatch(/Refused:.*take back download 1/s);
+    await commands.run(new Date("2024-02-28T09:00Z"), "undo", "1", ...args);
+    expect(await collectBoth()).toBe("ada 10, bob 8");
+    expect(await run("grade", "--reassign")).toBe("ada 10, bob 8");
+  });
+});
+
 describeConfined("a mark that would fall", () => {
   const stricter = { late: { percentPerDay: 20, maxDays: 5 } };
 

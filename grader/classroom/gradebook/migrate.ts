@@ -33,7 +33,16 @@ export async function migrateFolder(old: ClassFolder): Promise<ClassFolder> {
     .filter(({ revisions }) => revisions.at(-1)?.points !== undefined);
   const { settled: earlier = [], missed = {} } = old.log.migration ?? {};
   const log = { ...old.log, exported: recordOldExports(old, marks) };
-  const migration = { settled: [...earlier], missed: { ...missed }, renamed: listRenamedDoubts(old) };
+  const lastPassedAt = log.downloads
+    .map(({ passedAt }) => passedAt)
+    .sort()
+    .at(-1);
+  const migration = {
+    settled: [...earlier],
+    missed: { ...missed },
+    renamed: listRenamedDoubts(old),
+    lastPassedAt,
+  };
   const folder = readClassFolder(old.path, old.root, { log: { ...log, migration } });
   const presumable = new Set<string>();
   for (const { column, login, revisions, basis } of marks) {

@@ -207,6 +207,8 @@ export interface MigrationRecord {
   readonly missed: { readonly [key: string]: string };
   /** The names of today's doubts, by the one in class.json that answered them. */
   readonly renamed?: { readonly [formerName: string]: readonly string[] };
+  /** The last time at which an earlier release was passed a download. It didn't record the zone in which it read a table. */
+  readonly lastPassedAt?: string | undefined;
 }
 
 /** The contents of downloads.json. */

@@ -1,7 +1,8 @@
 /* Derives each submitter's work on each column from the downloads, the roster and class.json. The README explains the steps. */
 
-import { listChapterColumns } from "../settings/columns.ts";
-import { findExtension } from "../settings/policy.ts";
+import { joinWords } from "#lib/text";
+import { getColumnKey, listChapterColumns } from "../settings/columns.ts";
+import { findExtension, getTimeZone } from "../settings/policy.ts";
 import { findSubmitter, getTeam, listSubmitters, normalizeName } from "../settings/roster.ts";
 import { countDaysLate } from "../tables/class-time.ts";
 import type { ClassFolder } from "./class-folder.ts";
@@ -54,11 +55,27 @@ export function collectClassWork(folder: ClassFolder): ClassWork {
   });
 }
 
+/** Returns the step that has to come before a column can move to a new time zone, if there is one. */
+export function findRezoningStep(
+  { downloads, log, policy }: ClassFolder,
+  column: string,
+): string | undefined {
+  const numbers = downloads
+    .filter(
+      ({ covered, passedAt }) => covered.includes(column) && passedAt <= (log.migration?.lastPassedAt ?? ""),
+    )
+    .filter(({ table }) => !table.timeZone && (table.records[0] ?? table.moodle[0]))
+    .map(({ number }) => `${number}`);
+  if (numbers.length === 0 || getTimeZone(policy, column) === policy.timeZone) return undefined;
+  return (
+    `If the new zone is right for chapter ${getColumnKey(column)} too, first take back download ${joinWords(numbers)} with \`npm run class undo\`, ` +
+    "and grade the same files again. The times that an earlier release read can't move to another zone."
+  );
+}
+
 /** A column stays in the time zone that it was exported in, but a new one is usually a correction. */
-function doubtTimeZone(
-  { policy, rezoned }: ClassFolder,
-  all: Map<string, CollectedWork>,
-): Map<string, CollectedWork> {
+function doubtTimeZone(folder: ClassFolder, all: Map<string, CollectedWork>): Map<string, CollectedWork> {
+  const { policy, rezoned } = folder;
   for (const [key, { work, doubts }] of all) {
     const { column, submitter, timeZone } = work;
     const other = rezoned && timeZone !== policy.timeZone && collectClassWork(rezoned).get(column)?.get(key);
@@ -69,13 +86,14 @@ function doubtTimeZone(
       policy.timeZone,
       getClassDueMs({ folder: rezoned }, column),
     );
+    const step = findRezoningStep(folder, column);
     const doubt = {
       name,
-      ...offerAccepting("the new zone is right for this assignment too"),
+      ...(step ? { step } : offerAccepting("the new zone is right for this assignment too")),
       cause: `This assignment was marked in the time zone ${timeZone}, but class.json now has ${policy.timeZone}.`,
       apply: () => other.work,
     };
-    if (policy.accept?.includes(name)) all.set(key, other);
+    if (!step && policy.accept?.includes(name)) all.set(key, other);
     else if (!policy.setAside?.includes(name)) all.set(key, { work, doubts: [doubt, ...doubts] });
   }
   return all;

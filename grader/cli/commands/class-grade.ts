@@ -19,6 +19,7 @@ import type { DownloadLog } from "#classroom/store/download.ts";
 import { hashJson } from "#classroom/store/hash.ts";
 import { GradebookStore } from "#classroom/store/store.ts";
 import { type ClassFolder, readClassFolder } from "#classroom/work/class-folder.ts";
+import { findRezoningStep } from "#classroom/work/class-work.ts";
 import { listCollectedColumns } from "#classroom/work/filed-downloads.ts";
 import { chaptersRoot } from "#engine/course/paths.ts";
 import type { SandboxCommand } from "#engine/runner/worker/sandbox-client/sandbox-pool.ts";
@@ -150,6 +151,12 @@ function applyRequests(folder: ClassFolder, chapters: readonly string[], values:
   const { regrade: isRegrade, reassign: isReassigned, only } = values;
   if (!isRegrade && !isReassigned) return folder.log;
   const includes = only === undefined ? undefined : chooseSubmitters(folder, chapters, values);
+  const [step] =
+    isReassigned && !includes ? chapters.flatMap((one) => findRezoningStep(folder, one) ?? []) : [];
+  if (step)
+    throw new UsageError(
+      `--reassign would also apply the new time zone. ${step} To keep the old zone, add --only.`,
+    );
   // The installments of a chapter share their results.
   const regraded = listChapterColumns(folder.policy, chapters.map(getChapterSlug));
   const log = isRegrade ? withdrawMarks(folder, { columns: regraded, includes, isRegrade }) : folder.log;
