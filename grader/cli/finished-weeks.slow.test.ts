@@ -259,19 +259,31 @@ describeConfined("a student without work", () => {
     expect(await collect("first", ["ada,2024-02-14 12:00"], "--taken=now")).toBe("ada 10, bob 0");
   });
 
-  test("is pending despite --taken while Moodle doesn't call their work overdue", async () => {
+  const writeSheet = (cy: string) => {
     enroll("ada,Ada,,", "bob,Bob,,", "cy,Cy,,");
     upload("first/Ada_1_assignsubmission_file", 10);
     const rows = [
       "Identifier,Full name,Username,Status,Last modified (submission)",
       "Participant 1,Ada,ada,Submitted for grading,2024-02-14 12:00",
       "Participant 2,Bob,bob,No submission - Assignment is overdue by: 9 hours,-",
-      "Participant 3,Cy,cy,No submission,-",
+      `Participant 3,Cy,cy,${cy}`,
     ];
     course.write("sheet.csv", rows.join("\n"));
-    const flags = ["--chapters=90", `--times=${course.path}/sheet.csv`, "--taken=now"];
-    expect(await run("grade", join(course.path, "first"), ...flags)).toBe("ada 10, bob 0");
+    return [join(course.path, "first"), "--chapters=90", `--times=${course.path}/sheet.csv`];
+  };
+
+  test("is pending despite --taken while Moodle doesn't call their work overdue", async () => {
+    expect(await run("grade", ...writeSheet("No submission,-"), "--taken=now")).toBe("ada 10, bob 0");
     expect(output).toMatch(/leaves out cy\..*may still have time/);
+  });
+
+  test.each([
+    ["", "ada 10, bob 0"],
+    [" - Assignment is overdue by: 9 hours", "ada 10, bob 0, cy 0"],
+  ])("gets 0 for an ignored draft only if it is overdue: Draft%s", async (overdue, marks) => {
+    set({ drafts: "ignore" });
+    const args = writeSheet(`Draft (not submitted)${overdue},2024-02-14 12:00`);
+    expect(await run("grade", ...args)).toBe(marks);
   });
 
   test.each([

@@ -25,7 +25,8 @@ function readTable({ policy, downloads }: ClassFolder, { table, home, receivedAt
   const rows = new Map<string, RowStatement>();
   const timesMs = [findNewestMs(table)];
   for (const { email, login, status, overdue, extension = classDue } of table.moodle) {
-    const isSettled = overdue !== undefined || status === "submitted" || status === "draft";
+    const isSettled =
+      overdue !== undefined || status === "submitted" || (status === "draft" && policy.drafts !== "ignore");
     for (const name of [email, login].filter(Boolean))
       rows.set(normalizeName(name), { isSettled, hasTimeLeft: !isSettled && hasDueDates });
     if (overdue && extension) timesMs.push(Date.parse(extension) + overdue.minMs);
