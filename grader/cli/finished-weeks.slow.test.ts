@@ -286,6 +286,19 @@ describeConfined("a student without work", () => {
     expect(await run("grade", ...args)).toBe(marks);
   });
 
+  test.each(["first", "last"])(
+    "is pending while a table that is graded %s waits for them, despite --taken on another download",
+    async (order) => {
+      const withTable = writeSheet("No submission,-");
+      const steps = [withTable, [...withTable.slice(0, 2), "--on-time", "--taken=now"]];
+      for (const args of order === "first" ? steps : steps.toReversed()) await run("grade", ...args);
+      expect(await run("grade")).toBe("ada 10, bob 0");
+      expect(output).toMatch(/leaves out cy\..*may still have time/);
+      const overdue = writeSheet("No submission - Assignment is overdue by: 1 hour,-");
+      expect(await run("grade", ...overdue)).toBe("ada 10, bob 0, cy 0");
+    },
+  );
+
   test.each([
     ["another chapter", () => upload("first/bob", 10, "91")],
     ["a comment in a stub", () => upload("first/bob", 0)],

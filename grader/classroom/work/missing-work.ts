@@ -49,7 +49,7 @@ export function createMissingCheck(
     // An earlier release didn't keep every upload, so what its downloads lack may have been there.
     .filter(({ covered, isMigrated }) => covered.includes(column) && !isMigrated)
     .map((download) => ({ download, ...readTable(folder, download) }));
-  return ({ submitter }, own) => {
+  return ({ submitter, due }, own) => {
     const names = submitter.members.flatMap(({ login, email = "", id = "" }) => [login, email, id]);
     const missed = folder.log.migration?.missed[`${column}/${normalizeName(submitter.name)}`];
     const timesMs = [
@@ -57,19 +57,24 @@ export function createMissingCheck(
       // A checkout has every week's work.
       ...own.map(({ checkout, download }) => (checkout && download.takenMs) ?? 0),
     ];
+    const untabledMs: number[] = [];
     let hasTimeLeft = false;
+    let hasOverride = false;
     for (const { download, rows, isRoll, madeMs } of downloads) {
       const listed = names.flatMap((name) => rows.get(normalizeName(name)) ?? []);
       const isHome = download.home.includes(column);
       const isWaiting = isHome && listed.some((row) => row.hasTimeLeft);
       // Without due dates, the table proves nothing, but `--taken` is still the wrong advice for someone with an override.
       hasTimeLeft ||= isHome && listed[0] !== undefined && !listed.some(({ isSettled }) => isSettled);
+      const seenMs = Math.max(madeMs, download.takenMs ?? 0);
+      hasOverride ||= isWaiting && due !== undefined && seenMs > getDeadlineEndMs(due);
       if (isWaiting) continue;
       if (isHome && listed.some(({ isSettled }) => isSettled)) timesMs.push(madeMs);
       const isIncluded = isRoll ? listed.length > 0 : download.form !== "single";
       if (isIncluded || own.some((upload) => upload.download === download))
-        timesMs.push(download.takenMs ?? 0);
+        (isHome && listed[0] ? timesMs : untabledMs).push(download.takenMs ?? 0);
     }
-    return { checkedMs: Math.max(...timesMs), hasTimeLeft };
+    // If the platform was still waiting after their deadline, only its table can say that their time is up.
+    return { checkedMs: Math.max(...timesMs, ...(hasOverride ? [] : untabledMs)), hasTimeLeft };
   };
 }
