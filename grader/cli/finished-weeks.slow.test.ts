@@ -116,6 +116,20 @@ describeConfined("an exported assignment", () => {
     expect(await run("grade", "--reassign")).toBe("ada 10, bob 10");
   });
 
+  test("says on every run that a student misses the extension of their corrected section", async () => {
+    await collectBoth();
+    enroll("ada,Ada,,", "bob,Bob,Lab 2,");
+    await run("grade");
+    expect(output).toContain("earlier sections and teams of bob");
+    set({ extensions: [{ section: "Lab 2", chapter: "90", days: 2 }] });
+    for (let runs = 0; runs < 2; runs++) {
+      expect(await run("grade")).toBe("ada 10, bob 8");
+      expect(output).toMatch(/earlier sections and teams of bob.*--reassign/);
+    }
+    expect(await run("grade", "--reassign", "--only=bob")).toBe("ada 10, bob 10");
+    expect(output).not.toContain("earlier sections");
+  });
+
   test("keeps the work and the extension of a partner whose row is deleted", async () => {
     set({ extensions: [{ for: "ada", days: 2 }] });
     enroll("ada,Ada,,red", "bob,Bob,,red");

@@ -5,8 +5,8 @@ import { findAssignment } from "../marking/assignments.ts";
 import type { ColumnMark, GradebookColumn } from "../marking/mark-types.ts";
 import { classFiles } from "../settings/class-files.ts";
 import { getColumnKey } from "../settings/columns.ts";
-import { getClosingTimeMs, isExcusedFrom } from "../settings/policy.ts";
-import { findPlace, readPlace, type Student, type StudentPlace } from "../settings/roster.ts";
+import { getClosingTimeMs, isExcusedFrom, listColumnRules } from "../settings/policy.ts";
+import { findPlace, isInSection, readPlace, type Student, type StudentPlace } from "../settings/roster.ts";
 import { GradebookStore } from "../store/store.ts";
 import { toLocalTime } from "../tables/class-time.ts";
 import type { ClassFolder } from "../work/class-folder.ts";
@@ -47,17 +47,20 @@ function listIdleStrays({ folder, rows }: Gradebook): string[] {
   ];
 }
 
-/** Says that the roster has moved students since some assignments were marked: once, and for as long as such a mark is held. */
+/**
+ * Says that the roster has moved students since some assignments were marked: once, and for as long as such a mark is held,
+ * or misses a rule that names its chapter and the student's new section.
+ */
 function listKeptPlaces({ folder: { log, policy }, rows }: Gradebook): string[] {
   const lastSeen = new Map(log.exported?.students.map(({ student }) => [student.login, student]));
-  const hasSections = [...(policy.extensions ?? []), ...(policy.overrides ?? [])].some(
-    ({ section }) => section,
-  );
-  const describe = ({ team, sections }: StudentPlace) => String([team, hasSections && sections]);
+  const describe = ({ team, sections }: StudentPlace) => String([team, sections]);
   const isKept = (student: Student, { column, status }: ColumnMark) => {
     const before = readPlace(lastSeen.get(student.login) ?? student, column);
     const today = describe(readPlace(student, column));
-    const isNews = status === "held" || describe(before) !== today;
+    const isLeftOut = listColumnRules(policy, column).some(
+      ({ section }) => section && isInSection(student, section) && !isInSection(student, section, column),
+    );
+    const isNews = status === "held" || isLeftOut || describe(before) !== today;
     return isNews && describe(findPlace(student, column) ?? readPlace(student, column)) !== today;
   };
   const logins = rows.flatMap(({ student, marks }) =>
