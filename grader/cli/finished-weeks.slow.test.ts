@@ -130,6 +130,14 @@ describeConfined("an exported assignment", () => {
     expect(output).not.toContain("earlier sections");
   });
 
+  test("advises --reassign only for the assignment and the two partners that a hold is about", async () => {
+    upload("first/ada", 10);
+    expect(await collect("first", ["ada,2024-02-14 12:00", "bob,2024-02-14 12:00"])).toBe("ada 10, bob held");
+    expect(output).toContain('--reassign --chapters="90" --only="bob,PARTNER"');
+    enroll("ada,Ada,,red", "bob,Bob,,red");
+    expect(await run("grade", "--reassign", "--chapters=90", "--only=bob,ada")).toBe("ada 10, bob 10");
+  });
+
   test("keeps the work and the extension of a partner whose row is deleted", async () => {
     set({ extensions: [{ for: "ada", days: 2 }] });
     enroll("ada,Ada,,red", "bob,Bob,,red");

@@ -1,6 +1,6 @@
 /* What a platform or a file of times says about a submitter that their work, or class.json, doesn't bear out. */
 
-import { getColumnKey } from "../settings/columns.ts";
+import { getColumnKey, listAssignmentKeys } from "../settings/columns.ts";
 import { getDeadline, isExcusedFrom } from "../settings/policy.ts";
 import { isSameName, type Student } from "../settings/roster.ts";
 import type { CanvasSubmission, MoodleParticipant } from "../store/download.ts";
@@ -76,7 +76,7 @@ function listClaims(
 }
 
 function doubtAbsence(
-  { column }: WorkScope,
+  { folder, column }: WorkScope,
   { login }: Student,
   claim: SubmissionClaim,
   own: readonly DatedUpload[],
@@ -94,6 +94,7 @@ function doubtAbsence(
   const submittedAt = timeMs === undefined ? undefined : formatInstant(timeMs);
   const origin = { platform: "folder", entries: [] } as const;
   const receivedAt = formatInstant(timeMs ?? 0);
+  const keys = listAssignmentKeys(folder).find((some) => some.includes(getColumnKey(column)));
   const unseen = { id: "", version: undefined, origin, submittedAt, receivedAt };
   return [
     {
@@ -101,7 +102,7 @@ function doubtAbsence(
       cause: `${source} says that ${login} handed something in${submittedAt ? ` at ${submittedAt}` : ""}, but no download has it for them.`,
       step:
         "Download the submissions again, and grade them. " +
-        "If it counts for a partner, make the two a team in roster.csv, and pass --reassign. " +
+        `If it counts for a partner, make the two a team in roster.csv, and pass --reassign --chapters="${keys}" --only="${login},PARTNER". ` +
         "If that table is another assignment's, take its download back with `npm run class undo`.",
       apply: addSubmissions([
         { ...unseen, mayBeLate: !submittedAt, isForOtherColumn: false, attemptsOf: "" },
