@@ -195,6 +195,22 @@ function downgrade(): void {
 }
 
 describeConfined("a folder from release 2.4", () => {
+  test("keeps its numbers although a new doubt about one assignment would hold only another", async () => {
+    const late = { ...policy.late, graceDays: 1 };
+    set({ late });
+    enroll("ada,Ada,,");
+    upload("first/ada", 5);
+    expect(await collect("first", ["ada,2024-02-15 12:00"])).toBe("ada 5");
+    upload("second/ada", 10, "91");
+    upload("second/stray", 10, "91");
+    expect(await collect("second", ["ada,2024-02-22 12:00"], "--chapters=91", "--on-time")).toBe("ada held");
+    set({ late, setAside: listNames("setAside") });
+    expect(await run("grade")).toBe("ada 4.5");
+    downgrade();
+    set({ late });
+    expect(await run("grade")).toBe("ada 4.5");
+  });
+
   test("takes a new time zone only once its local times have been read again", async () => {
     const args = [`--class=${join(course.path, "class")}`];
     await collectBoth();

@@ -63,11 +63,15 @@ export async function migrateFolder(old: ClassFolder): Promise<ClassFolder> {
       assignments
         .flatMap(({ columns }) => columns)
         .filter(({ mark }) => presumable.has(toSettledKey(mark.column, student)))
-        .flatMap(({ mark: { column, holds = [] } }) =>
-          holds.flatMap(({ name, isFall }) => (name && !isFall ? toSettledKey(column, student, name) : [])),
+        .flatMap(({ mark }) => mark.holds ?? [])
+        // With free late days, the doubt may be about another column than the one that it holds.
+        .flatMap(({ name, column }) =>
+          name && column && presumable.has(toSettledKey(column, student))
+            ? toSettledKey(column, student, name)
+            : [],
         ),
     );
-    if (keys.length === 0) return migrated;
+    if (keys.every((key) => migration.settled.includes(key))) return migrated;
     migration.settled.push(...new Set(keys));
   }
 }

@@ -81,6 +81,8 @@ export type MarkStatus = "graded" | "missing" | "pending" | "held";
 
 /** The reason why a mark is held. Only the instructor may see its text, which can quote any download. */
 export interface MarkHold extends Pick<Doubt, "name" | "cause" | "acceptIf" | "step" | "otherwise"> {
+  /** The column that its doubt is about, if it comes from one. */
+  readonly column?: string;
   /** Whether it is held only until its work has been graded, or because it would fall (see falls.ts). */
   readonly isWaiting?: boolean;
   readonly isFall?: boolean;
