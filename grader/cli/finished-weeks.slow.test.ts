@@ -151,6 +151,7 @@ describeConfined("an exported assignment", () => {
     await collectBoth();
     enroll("ada,Ada,,", "rob,Robert,,");
     for (let runs = 0; runs < 2; runs++) expect(await run("grade")).toBe("ada 10, rob held");
+    expect(output).toMatch(/Only if the new student is bob under another login.*"setAside"/s);
     set({ owners: { [/"(bob#\w+)": "LOGIN"/.exec(output)![1]!]: "rob" } });
     expect(await run("grade")).toBe("ada 10, rob 8");
   });

@@ -80,12 +80,15 @@ export function describeStray(upload: Upload): Required<Pick<Doubt, "name" | "ca
   const { entries, identity, download, owner, known } = upload;
   const name = nameEntry(upload);
   const problem = owner ? `roster.csv no longer has ${owner.name}, and has someone new.` : identity.problem;
+  const advice = owner
+    ? `Only if the new student is ${owner.name} under another login,`
+    : "Correct roster.csv, or";
   return {
     name,
     cause: `The entry ${entries[0]} in ${describeDownload(download)} counts for nobody. ${problem}`,
     step: known?.isLost
       ? "Grade that download again, with the same options."
-      : `Correct roster.csv, or add "${name}": "LOGIN" to "owners" in class.json, with its owner's login.`,
+      : `${advice} add "${name}": "LOGIN" to "owners" in class.json, with its owner's login.`,
   };
 }
 
