@@ -203,8 +203,10 @@ describeConfined("a folder from release 2.4", () => {
     upload("first/ada", 5);
     expect(await collect("first", ["ada,2024-02-15 12:00"])).toBe("ada 5");
     upload("second/ada", 10, "91");
-    upload("second/stray", 10, "91");
-    expect(await collect("second", ["ada,2024-02-22 12:00"], "--chapters=91", "--on-time")).toBe("ada held");
+    await collect("second", ["ada,2024-02-22 12:00"], "--chapters=91");
+    upload("third/ada", 3, "91");
+    upload("third/stray", 10, "91");
+    expect(await run("grade", join(course.path, "third"), "--chapters=91", "--on-time")).toBe("ada held");
     set({ late, setAside: listNames("setAside") });
     expect(await run("grade")).toBe("ada 4.5");
     downgrade();
