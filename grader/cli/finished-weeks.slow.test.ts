@@ -340,6 +340,18 @@ describeConfined("a student without work", () => {
     },
   );
 
+  test("keeps their only attempt for a corrected copy of undated work, but not for a second download", async () => {
+    set({ maxAttempts: 1 });
+    const grade = (name: string) => run("grade", join(course.path, name), "--chapters=90", "--on-time");
+    upload("first/ada", 5);
+    upload("first/bob", 0);
+    expect(await grade("first")).toBe("ada 5, bob held");
+    upload("second/bob", 7);
+    expect(await grade("second/bob")).toBe("ada 5, bob 7");
+    for (const login of ["ada", "bob"]) upload(`third/${login}`, 10);
+    expect(await grade("third")).toBe("ada 5, bob 7");
+  });
+
   test.each([
     ["another chapter", () => upload("first/bob", 10, "91")],
     ["a comment in a stub", () => upload("first/bob", 0)],

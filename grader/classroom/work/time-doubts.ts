@@ -43,6 +43,22 @@ function isRepair(copy: DatedUpload, original: DatedUpload): boolean {
   );
 }
 
+/** A repair of undated work has no time to be recognized by. It is a single folder with `--on-time`, after a download of the class. */
+function findUndatedOriginal(copy: DatedUpload, among: readonly DatedUpload[]): DatedUpload[] {
+  if (copy.download.form !== "single" || !copy.isOnTime) return [];
+  const isOriginal = (one: DatedUpload) =>
+    (one.timeMs ?? copy.timeMs) === undefined &&
+    one.download.form !== "single" &&
+    !one.checkout &&
+    one.receivedAt < copy.receivedAt &&
+    overlaps(one.home, copy.home) &&
+    isRepair(copy, one);
+  return among
+    .filter(isOriginal)
+    .sort((a, b) => Date.parse(a.receivedAt) - Date.parse(b.receivedAt))
+    .slice(-1);
+}
+
 /** A table that is passed with a later download gives a rewrite the time of the upload that it replaced, which is its rival. */
 function findRival(
   scope: WorkScope,
@@ -94,10 +110,12 @@ export function reconcileTimes(
     if (twins.some(isCorrection)) doubts.push(doubtEarlierTime(scope, one));
     if (one.punctuality && twins.length > 0) doubts.push(doubtLateTime(scope, one));
   }
-  // Learning the time of an upload doesn't make it a new attempt.
+  // Learning the time of an upload, or repairing it, doesn't make it a new attempt.
   const withFirstReceipt = (one: DatedUpload) => {
     const twins = current.filter((other) => !uploads.includes(other) && listDatedTwins(other).includes(one));
-    const [receivedAt = ""] = [one, ...twins].map((other) => other.receivedAt).sort();
+    const [receivedAt = ""] = [one, ...twins, ...findUndatedOriginal(one, current)]
+      .map((other) => other.receivedAt)
+      .sort();
     return { ...one, receivedAt };
   };
   return { uploads: uploads.map(withFirstReceipt), doubts };
