@@ -172,7 +172,8 @@ function explainNoMark({ due, hasTimeLeft }: ColumnMark): string {
   if (due === undefined)
     return 'They have handed in nothing. Give the chapter a "due" date in class.json, after which missing work earns 0.';
   return hasTimeLeft
-    ? "They are pending, and may still have time. Once it is up on the platform too, grade a new download, with its table if it has one, and with --taken."
+    ? "They are pending, and may still have time. Once it is up on the platform too, " +
+        "grade a new download, with its table if it has one, and with --taken."
     : "They are pending, because nothing states that their work is missing. For a 0, grade a download from after their deadline, " +
         "and say when it was made: add --taken=TIME to its command, or --taken=now if nothing has been handed in since.";
 }

@@ -68,7 +68,8 @@ export function findRezoningStep(
     .map(({ number }) => `${number}`);
   if (numbers.length === 0 || getTimeZone(policy, column) === policy.timeZone) return undefined;
   return (
-    `If the new zone is right for chapter ${getColumnKey(column)} too, first take back download ${joinWords(numbers)} with \`npm run class undo\`, ` +
+    `If the new zone is right for chapter ${getColumnKey(column)} too, ` +
+    `first take back download ${joinWords(numbers)} with \`npm run class undo\`, ` +
     "and grade the same files again. The times that an earlier release read can't move to another zone."
   );
 }

@@ -102,7 +102,8 @@ function doubtAbsence(
       cause: `${source} says that ${login} handed something in${submittedAt ? ` at ${submittedAt}` : ""}, but no download has it for them.`,
       step:
         "Download the submissions again, and grade them. " +
-        `If it counts for a partner, make the two a team in roster.csv, and pass --reassign --chapters="${keys}" --only="${login},PARTNER". ` +
+        "If it counts for a partner, make the two a team in roster.csv, " +
+        `and pass --reassign --chapters="${keys}" --only="${login},PARTNER". ` +
         "If that table is another assignment's, take its download back with `npm run class undo`.",
       apply: addSubmissions([
         { ...unseen, mayBeLate: !submittedAt, isForOtherColumn: false, attemptsOf: "" },
