@@ -86,6 +86,58 @@ describeConfined("an exported assignment", () => {
     expect(output).toContain("bob, assignment 90: 10 → 8");
   });
 
+  test.each([
+    ["keeps its sections once it is due", "2024-02-14T23:59", "ada 10, bob 10"],
+    ["follows the roster if it isn't due yet", "2024-03-14T23:59", "ada 10, bob 8"],
+  ])("whose only download is taken back and restored %s", async (_, due, marks) => {
+    const extensions = [{ section: "Lab 2", days: 2 }];
+    set({ chapters: { ...chapters, 90: { due } }, extensions });
+    enroll("ada,Ada,Lab 1,", "bob,Bob,Lab 2,");
+    expect(await collectBoth()).toBe("ada 10, bob 10");
+    enroll("ada,Ada,Lab 2,", "bob,Bob,Lab 1,");
+    await commands.run(new Date("2024-02-28T09:00Z"), "undo", "1", `--class=${join(course.path, "class")}`);
+    set({ extensions });
+    expect(await collectBoth()).toBe(marks);
+  });
+
+  test.each([
+    ["extensions", { days: 2 }],
+    ["overrides", { adjust: 2, reason: "A closed lab." }],
+  ])("holds the marks of a section that is renamed in its %s, until --reassign", async (field, rule) => {
+    const name = (section: string) => {
+      set({ [field]: [{ section, chapter: "90", ...rule }] });
+      enroll("ada,Ada,Lab 1,", `bob,Bob,${section},`);
+    };
+    name("Lab 2");
+    expect(await collectBoth()).toBe("ada 10, bob 10");
+    name("Tue lab");
+    expect(await run("grade")).toBe("ada 10, bob held");
+    expect(output).toContain("--reassign");
+    expect(await run("grade", "--reassign")).toBe("ada 10, bob 10");
+  });
+
+  test("says on every run that a student misses the extension of their corrected section", async () => {
+    await collectBoth();
+    enroll("ada,Ada,,", "bob,Bob,Lab 2,");
+    await run("grade");
+    expect(output).toContain("earlier sections and teams of bob");
+    set({ extensions: [{ section: "Lab 2", chapter: "90", days: 2 }] });
+    for (let runs = 0; runs < 2; runs++) {
+      expect(await run("grade")).toBe("ada 10, bob 8");
+      expect(output).toMatch(/earlier sections and teams of bob.*--reassign/);
+    }
+    expect(await run("grade", "--reassign", "--only=bob")).toBe("ada 10, bob 10");
+    expect(output).not.toContain("earlier sections");
+  });
+
+  test("advises --reassign only for the assignment and the two partners that a hold is about", async () => {
+    upload("first/ada", 10);
+    expect(await collect("first", ["ada,2024-02-14 12:00", "bob,2024-02-14 12:00"])).toBe("ada 10, bob held");
+    expect(output).toContain('--reassign --chapters="90" --only="bob,PARTNER"');
+    enroll("ada,Ada,,red", "bob,Bob,,red");
+    expect(await run("grade", "--reassign", "--chapters=90", "--only=bob,ada")).toBe("ada 10, bob 10");
+  });
+
   test("keeps the work and the extension of a partner whose row is deleted", async () => {
     set({ extensions: [{ for: "ada", days: 2 }] });
     enroll("ada,Ada,,red", "bob,Bob,,red");
@@ -99,6 +151,7 @@ describeConfined("an exported assignment", () => {
     await collectBoth();
     enroll("ada,Ada,,", "rob,Robert,,");
     for (let runs = 0; runs < 2; runs++) expect(await run("grade")).toBe("ada 10, rob held");
+    expect(output).toMatch(/Only if the new student is bob under another login.*"setAside"/s);
     set({ owners: { [/"(bob#\w+)": "LOGIN"/.exec(output)![1]!]: "rob" } });
     expect(await run("grade")).toBe("ada 10, rob 8");
   });
@@ -131,6 +184,50 @@ describeConfined("an exported assignment", () => {
     set({ chapters: { 90: chapters[90], 91: chapters[90] } });
     await commands.run(new Date(), "grade", `--class=${join(course.path, "class")}`);
     expect(course.read("class/reports/columns-to-remove.txt")).toBe("90 Counting\n");
+  });
+});
+
+/** Removes what release 2.4 didn't store. */
+function downgrade(): void {
+  const { downloads } = JSON.parse(course.read("class/gradebook/downloads.json"));
+  for (const { table } of downloads) delete table.timeZone;
+  course.write("class/gradebook/downloads.json", JSON.stringify({ downloads }));
+  course.write("class/gradebook/format.json", '{ "version": 3 }');
+}
+
+describeConfined("a folder from release 2.4", () => {
+  test("keeps its numbers although a new doubt about one assignment would hold only another", async () => {
+    const late = { ...policy.late, graceDays: 1 };
+    set({ late });
+    enroll("ada,Ada,,");
+    upload("first/ada", 5);
+    expect(await collect("first", ["ada,2024-02-15 12:00"])).toBe("ada 5");
+    upload("second/ada", 10, "91");
+    await collect("second", ["ada,2024-02-22 12:00"], "--chapters=91");
+    upload("third/ada", 3, "91");
+    upload("third/stray", 10, "91");
+    expect(await run("grade", join(course.path, "third"), "--chapters=91", "--on-time")).toBe("ada held");
+    set({ late, setAside: listNames("setAside") });
+    expect(await run("grade")).toBe("ada 4.5");
+    downgrade();
+    set({ late });
+    expect(await run("grade")).toBe("ada 4.5");
+  });
+
+  test("takes a new time zone only once its local times have been read again", async () => {
+    const args = [`--class=${join(course.path, "class")}`];
+    await collectBoth();
+    downgrade();
+    await run("grade");
+    set({ timeZone: "Asia/Tokyo" });
+    expect(await run("grade")).toBe("ada held, bob 8");
+    expect(output).toContain("take back download 1");
+    expect(listNames("accept")).toEqual([]);
+    const refusal = await commands.run(new Date("2024-02-28T09:00Z"), "grade", "--reassign", ...args);
+    expect(refusal.output).toMatch(/Refused:.*take back download 1/s);
+    await commands.run(new Date("2024-02-28T09:00Z"), "undo", "1", ...args);
+    expect(await collectBoth()).toBe("ada 10, bob 8");
+    expect(await run("grade", "--reassign")).toBe("ada 10, bob 8");
   });
 });
 
@@ -203,19 +300,56 @@ describeConfined("a student without work", () => {
     expect(await collect("first", ["ada,2024-02-14 12:00"], "--taken=now")).toBe("ada 10, bob 0");
   });
 
-  test("is pending despite --taken while Moodle doesn't call their work overdue", async () => {
+  const writeSheet = (cy: string) => {
     enroll("ada,Ada,,", "bob,Bob,,", "cy,Cy,,");
     upload("first/Ada_1_assignsubmission_file", 10);
     const rows = [
       "Identifier,Full name,Username,Status,Last modified (submission)",
       "Participant 1,Ada,ada,Submitted for grading,2024-02-14 12:00",
       "Participant 2,Bob,bob,No submission - Assignment is overdue by: 9 hours,-",
-      "Participant 3,Cy,cy,No submission,-",
+      `Participant 3,Cy,cy,${cy}`,
     ];
     course.write("sheet.csv", rows.join("\n"));
-    const flags = ["--chapters=90", `--times=${course.path}/sheet.csv`, "--taken=now"];
-    expect(await run("grade", join(course.path, "first"), ...flags)).toBe("ada 10, bob 0");
+    return [join(course.path, "first"), "--chapters=90", `--times=${course.path}/sheet.csv`];
+  };
+
+  test("is pending despite --taken while Moodle doesn't call their work overdue", async () => {
+    expect(await run("grade", ...writeSheet("No submission,-"), "--taken=now")).toBe("ada 10, bob 0");
     expect(output).toMatch(/leaves out cy\..*may still have time/);
+  });
+
+  test.each([
+    ["", "ada 10, bob 0"],
+    [" - Assignment is overdue by: 9 hours", "ada 10, bob 0, cy 0"],
+  ])("gets 0 for an ignored draft only if it is overdue: Draft%s", async (overdue, marks) => {
+    set({ drafts: "ignore" });
+    const args = writeSheet(`Draft (not submitted)${overdue},2024-02-14 12:00`);
+    expect(await run("grade", ...args)).toBe(marks);
+  });
+
+  test.each(["first", "last"])(
+    "is pending while a table that is graded %s waits for them, despite --taken on another download",
+    async (order) => {
+      const withTable = writeSheet("No submission,-");
+      const steps = [withTable, [...withTable.slice(0, 2), "--on-time", "--taken=now"]];
+      for (const args of order === "first" ? steps : steps.toReversed()) await run("grade", ...args);
+      expect(await run("grade")).toBe("ada 10, bob 0");
+      expect(output).toMatch(/leaves out cy\..*may still have time/);
+      const overdue = writeSheet("No submission - Assignment is overdue by: 1 hour,-");
+      expect(await run("grade", ...overdue)).toBe("ada 10, bob 0, cy 0");
+    },
+  );
+
+  test("keeps their only attempt for a corrected copy of undated work, but not for a second download", async () => {
+    set({ maxAttempts: 1 });
+    const grade = (name: string) => run("grade", join(course.path, name), "--chapters=90", "--on-time");
+    upload("first/ada", 5);
+    upload("first/bob", 0);
+    expect(await grade("first")).toBe("ada 5, bob held");
+    upload("second/bob", 7);
+    expect(await grade("second/bob")).toBe("ada 5, bob 7");
+    for (const login of ["ada", "bob"]) upload(`third/${login}`, 10);
+    expect(await grade("third")).toBe("ada 5, bob 7");
   });
 
   test.each([
