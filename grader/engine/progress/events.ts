@@ -2,7 +2,7 @@
 import type { HintedFailure, StepChoice } from "../course/hints.ts";
 import { findLatestPart, getChapterNumber, type PathChoice } from "../course/learning-path.ts";
 import { omitSkips, type SkippedStep } from "../skip/skipped-steps.ts";
-import { keepBackups, mergeRecords, setAside } from "./merge-records.ts";
+import { keepBackups, mergeRecords, saveFigures, setAside } from "./merge-records.ts";
 import { type ProgressRecord, parseProgress, type SavedFigures, type SavedResult } from "./record.ts";
 import { nextReview } from "./reviews.ts";
 
@@ -80,16 +80,9 @@ function apply(draft: ProgressRecord, event: LearnerEvent, nowMs: number): void 
     case "suspects-ranked":
       setSuspects(draft, event.part, event.suspects);
       break;
-    case "measured": {
-      // The open problem's figure comes later than the others, and may not come at all.
-      const key = `${event.part}/${event.fingerprint}`;
-      draft.figures[key] = {
-        ...event.figures,
-        values: { ...draft.figures[key]?.values, ...event.figures.values },
-        timeMs,
-      };
+    case "measured":
+      saveFigures(draft, `${event.part}/${event.fingerprint}`, { ...event.figures, timeMs });
       break;
-    }
     case "hint-revealed":
       draft.hints[event.id] = [...new Set([...(draft.hints[event.id] ?? []), event.key])];
       break;

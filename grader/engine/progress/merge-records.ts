@@ -1,7 +1,7 @@
 /* Adds one record to another. Each rule keeps the better entry, so no import lowers anything, whatever their order. */
 import { omitSkips } from "../skip/skipped-steps.ts";
 import { findOpenStep } from "./part-state.ts";
-import type { ProgressRecord, SavedResult } from "./record.ts";
+import type { ProgressRecord, SavedFigures, SavedResult } from "./record.ts";
 
 /** Returns whether one list of numbers is greater than another, at the first place where they differ. */
 function exceeds(a: readonly number[], b: readonly number[]): boolean {
@@ -58,8 +58,7 @@ export function mergeRecords(draft: ProgressRecord, other: ProgressRecord): void
     delete draft.otherResults[key];
   }
   for (const [key, figures] of Object.entries(other.figures))
-    if (figures.timeMs > (draft.figures[key]?.timeMs ?? -1))
-      draft.figures[key] = { ...figures, values: { ...draft.figures[key]?.values, ...figures.values } };
+    if (figures.timeMs > (draft.figures[key]?.timeMs ?? -1)) saveFigures(draft, key, figures);
   for (const [id, keys] of Object.entries(other.hints))
     hints[id] = [...new Set([...(hints[id] ?? []), ...keys])];
   for (const [id, { fewestMoves, ...check }] of Object.entries(other.puzzles)) {
@@ -104,4 +103,9 @@ function mergePart(draft: ProgressRecord, other: ProgressRecord, part: string): 
   if (!isBetter(theirs, own)) return setAside(draft, part, theirs);
   results[part] = theirs;
   setAside(draft, part, own);
+}
+
+/** Stores the figures of some code. The open problem's comes later than the others, or not at all, so an earlier one stays. */
+export function saveFigures(draft: ProgressRecord, key: string, figures: SavedFigures): void {
+  draft.figures[key] = { ...figures, values: { ...draft.figures[key]?.values, ...figures.values } };
 }
