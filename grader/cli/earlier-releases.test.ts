@@ -20,7 +20,7 @@ function createWorkbook(): string {
   return root;
 }
 
-describe.each(["2.0", "2.2.1", "2.3.0"])("what release %s wrote", (release) => {
+describe.each(["2.0", "2.2.1", "2.3.0", "2.4.0"])("what release %s wrote", (release) => {
   const sample = unzipSync(
     readFileSync(join(projectRoot, `grader/engine/progress/samples/release-${release}.zip`)),
   );

@@ -405,20 +405,23 @@ describeBook("the editor never loses work", () => {
     },
   );
 
-  test("the pass, the prediction and the backups that release 2.3.0 stored are all there", async () => {
-    const sample = unzipSync(
-      readFileSync(join(projectRoot, "grader/engine/progress/samples/release-2.3.0.zip")),
-    );
-    await seedStorage(JSON.parse(Buffer.from(sample["local-storage.json"] ?? []).toString()));
-    const page = await openEditor();
-    await findTick(page).waitFor({ state: "attached" });
-    await expect.poll(() => page.locator(".predict .explanation:not(:empty)").count()).toBe(1);
-    answerDialogs(page);
-    await restoreVersion(page, /Before the reset/);
-    await expectCode(page, "// Before the reset.");
-    await restoreVersion(page, /✓ Passed 01.1/);
-    await findTick(page).waitFor({ state: "attached" });
-  });
+  test.for(["2.3.0", "2.4.0"])(
+    "the pass, the prediction and the backups that release %s stored are all there",
+    async (release) => {
+      const sample = unzipSync(
+        readFileSync(join(projectRoot, `grader/engine/progress/samples/release-${release}.zip`)),
+      );
+      await seedStorage(JSON.parse(Buffer.from(sample["local-storage.json"] ?? []).toString()));
+      const page = await openEditor();
+      await findTick(page).waitFor({ state: "attached" });
+      await expect.poll(() => page.locator(".predict .explanation:not(:empty)").count()).toBe(1);
+      answerDialogs(page);
+      await restoreVersion(page, /Before the reset/);
+      await expectCode(page, "// Before the reset.");
+      await restoreVersion(page, /✓ Passed 01.1/);
+      await findTick(page).waitFor({ state: "attached" });
+    },
+  );
 
   test("what an earlier release stored is all there even if a copy doesn't fit", async () => {
     const backups = Array.from({ length: 45 }, (_, i) => [
