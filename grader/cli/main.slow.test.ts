@@ -133,7 +133,8 @@ test("an unfinished lesson shows its steps but saves its points, and its suspect
   expect(await hint()).toMatch(/Where to look\n.*add\.ts:5\. It ran/s);
   await grade("a + b");
   await grade("a - b");
-  expect(readBackups(root, "exercises/90-counter/add.ts")).toMatchObject([
+  const backups = readBackups(root, "exercises/90-counter/add.ts");
+  expect(backups.toSorted((a, b) => b.time - a.time)).toMatchObject([
     { text: solution, reason: "passed 90.1" },
     { reason: "passed step 2 of 90.1" },
   ]);
