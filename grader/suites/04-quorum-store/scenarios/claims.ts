@@ -26,7 +26,7 @@ class ReplicaClaims implements ClaimReader<Message> {
   readonly #self: NodeId;
   readonly #isReplica: boolean;
   readonly #w: number;
-  readonly #peers: readonly NodeId[];
+  readonly #otherReplicas: readonly NodeId[];
   /** The rows that the node has been sent or has created, by key and version. */
   readonly #rows = new Map<string, Row>();
   /** The newest row that each peer has acknowledged or returned, by peer and key. */
@@ -38,7 +38,7 @@ class ReplicaClaims implements ClaimReader<Message> {
     this.#self = self;
     this.#isReplica = replicas.includes(self);
     this.#w = w;
-    this.#peers = replicas.filter((id) => id !== self);
+    this.#otherReplicas = replicas.filter((id) => id !== self);
   }
 
   onReceive(from: NodeId, message: Message): void {
@@ -79,7 +79,7 @@ class ReplicaClaims implements ClaimReader<Message> {
     const put = this.#puts.get(reply.id);
     if (!put || reply.outcome !== "ok" || !reply.version) return undefined;
     const row = { key: put.key, value: put.value, version: reply.version };
-    const ackCount = this.#peers.filter((peer) => this.#isOnPeer(peer, row)).length;
+    const ackCount = this.#otherReplicas.filter((peer) => this.#isOnPeer(peer, row)).length;
     if (!this.#isReplica || ackCount !== this.#w - 1) return undefined;
     return this.#claimRow(row, "counted itself toward W, and acknowledged", "its application", reply);
   }
@@ -100,7 +100,10 @@ class ReplicaClaims implements ClaimReader<Message> {
       action: `${self} ${verb} ${formatEntry(row)} to ${to}`,
       describeLoss: (node) => {
         const read = { type: "ReplicaRead", opId: "audit", key } as const;
-        const reply = node.ask(this.#peers[0] as NodeId, read, { type: "ReplicaReadReply", opId: "audit" });
+        const reply = node.ask(this.#otherReplicas[0] as NodeId, read, {
+          type: "ReplicaReadReply",
+          opId: "audit",
+        });
         if (!reply || !isOlder(reply.row?.version, version)) return undefined;
         return `it answered a ReplicaRead of ${key} with ${formatRow(reply.row)}. Expected a write and a sync before the ${sent.type}`;
       },
@@ -108,7 +111,7 @@ class ReplicaClaims implements ClaimReader<Message> {
   }
 
   #claimCounter(to: NodeId, write: ReplicaWrite): DurabilityClaim<Message> | undefined {
-    const { key, version } = write;
+    const { version, key } = write;
     const self = this.#self;
     if (version?.node !== self || this.#rows.has(nameRow(write))) return undefined;
     this.#rows.set(nameRow(write), toRow(write));

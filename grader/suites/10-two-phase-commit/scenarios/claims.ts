@@ -159,15 +159,15 @@ class ParticipantClaims implements ClaimReader<Message> {
 
 class CoordinatorClaims implements ClaimReader<Message> {
   /** For each transaction, the participants that have yet to acknowledge a Commit. */
-  readonly #unacknowledged = new Map<TransactionId, Set<NodeId>>();
+  readonly #missingAcks = new Map<TransactionId, Set<NodeId>>();
 
   onReceive(from: NodeId, message: Message): void {
-    if (message.type === "Ack") this.#unacknowledged.get(message.id)?.delete(from);
+    if (message.type === "Ack") this.#missingAcks.get(message.id)?.delete(from);
   }
 
   onSend(to: NodeId, message: Message): DurabilityClaim<Message> | undefined {
-    if (message.type === "Prepare" && !this.#unacknowledged.has(message.id)) {
-      this.#unacknowledged.set(message.id, new Set(message.participants));
+    if (message.type === "Prepare" && !this.#missingAcks.has(message.id)) {
+      this.#missingAcks.set(message.id, new Set(message.participants));
       return this.#claimId(to, message);
     }
     const isCommit =
@@ -181,7 +181,7 @@ class CoordinatorClaims implements ClaimReader<Message> {
       action:
         type === "Commit" ? `c sent ${to} a Commit for ${id}` : `c told its application that ${id} committed`,
       describeLoss: (node) => {
-        const missing = listNeverTold(node, id, new Set(this.#unacknowledged.get(id)));
+        const missing = listNeverTold(node, id, new Set(this.#missingAcks.get(id)));
         if (missing.length === 0) return undefined;
         return `it sent ${missing.join(" and ")} no Commit for ${id} in over a minute. Expected a write and a sync before the ${type}`;
       },
@@ -197,7 +197,7 @@ class CoordinatorClaims implements ClaimReader<Message> {
       describeLoss: (node) => {
         node.deliver(app, { type: "Submit", requestId: "audit", work: { p1: "audit" } });
         const next = node.awaitMessage({ type: "Prepare", work: "audit" })?.id;
-        return next !== undefined && this.#unacknowledged.has(next)
+        return next !== undefined && this.#missingAcks.has(next)
           ? `it gave a new transaction the ID ${next}, which it had already used`
           : undefined;
       },
