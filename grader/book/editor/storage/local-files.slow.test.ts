@@ -59,6 +59,8 @@ describeBook("under npm start, the editor never loses work", () => {
     const judged = page.waitForResponse(/conflicts/);
     writeFileSync(getPath(), text);
     await (await judged).finished();
+    // That response may belong to the page's own last save.
+    await findWarning(page).waitFor();
     await page.evaluate("new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve, 100)))");
   }
 
