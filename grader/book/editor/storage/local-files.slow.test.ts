@@ -6,6 +6,7 @@ import { createServer, type ViteDevServer } from "vite";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { createServerConfig } from "#book/server/pages.ts";
 import { chooseFromMenu, describeBook, getBuiltBookFolder } from "#book/test-server.ts";
+import { readExercise } from "#engine/course/backups/learner-files.ts";
 import { readPristineStubs } from "#engine/course/chapters.ts";
 import { exercisePath, projectRoot } from "#engine/course/paths.ts";
 import { createTestFolder } from "#support/test-folder.ts";
@@ -48,8 +49,10 @@ describeBook("under npm start, the editor never loses work", () => {
   });
   afterAll(() => server.close());
   beforeEach(() => {
-    rmSync(join(root, ".workbook/backups"), { recursive: true, force: true });
     writeFileSync(getPath(), stub);
+    // The server backs up the last test's version when it next reads the file, so that must come first.
+    readExercise(root, `exercises/${slug}/server.ts`);
+    rmSync(join(root, ".workbook/backups"), { recursive: true, force: true });
   });
 
   const findWarning = (page: Page) => page.getByText("server.ts was changed elsewhere");
