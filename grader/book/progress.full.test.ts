@@ -13,7 +13,7 @@ import { writeFileAtomic } from "#support/files.ts";
 import { runProcess } from "#support/subprocess.ts";
 import { browser } from "#support/test-browser.ts";
 import { createTestFolder } from "#support/test-folder.ts";
-import { copyBookCache, copyProject, gradeCode, startBook } from "./server/test-checkout.ts";
+import { copyBookCache, copyProject, gradeCode, logIn, startBook } from "./server/test-checkout.ts";
 import { book, describeBook, languageWorkerUrl, onPageError } from "./test-server.ts";
 
 const slug = "01-first-node";
@@ -67,19 +67,19 @@ async function createClone(state: { [name: string]: string } = {}) {
   copyProject(root);
   copyBookCache(root);
   for (const [name, text] of Object.entries(state)) writeFileAtomic(statePath(root, name), text);
-  const { base, stop } = await startBook(root);
+  const { address, base, stop } = await startBook(root);
   onTestFinished(async () => void (await stop()));
   const options = { cwd: root, env: { ...process.env, NO_COLOR: "1", WORKBOOK_STATELESS: "" } };
   const run = async (...args: string[]) =>
     (await runProcess(process.execPath, ["grader/cli.mjs", ...args], options)).stdout;
   const write = (file: string, text: string) => writeFileSync(exercisePath(root, slug, file), text);
-  return { root, base, run, write };
+  return { root, address, base, run, write };
 }
 
 /** Opens a page in a new browser profile, which has the given entries in localStorage. */
-async function openProfile(base: string, storage: { [key: string]: string } = {}): Promise<Page> {
+async function openProfile(address: string, storage: { [key: string]: string } = {}): Promise<Page> {
   const entries = Object.entries(storage).map(([name, value]) => ({ name, value }));
-  const storageState = { cookies: [], origins: [{ origin: new URL(base).origin, localStorage: entries }] };
+  const storageState = { cookies: [], origins: [{ origin: new URL(address).origin, localStorage: entries }] };
   const context = await browser.newContext({
     storageState,
     reducedMotion: "reduce",
@@ -87,6 +87,7 @@ async function openProfile(base: string, storage: { [key: string]: string } = {}
   });
   await context.route(languageWorkerUrl, () => {});
   const page = await context.newPage();
+  await logIn(page, address);
   const errors: string[] = [];
   onPageError(page, (message) => errors.push(message));
   onTestFinished(() => context.close().then(() => expect(errors).toEqual([])));
@@ -114,7 +115,7 @@ async function expectAllProgress(page: Page, base: string): Promise<void> {
 describeBook("progress", () => {
   test("work from the book and the terminal survives pack and unpack into a fresh clone and browser", async () => {
     const first = await createClone();
-    const page = await openProfile(first.base);
+    const page = await openProfile(first.address);
     await winPuzzle(page, first.base);
     await typeRepair(page, repair);
     await checkRepair(page);
@@ -138,7 +139,7 @@ describeBook("progress", () => {
     expect(path).toMatch(/[✓?]01\.1 ◐01\.2/);
     expect(readFileSync(exercisePath(second.root, slug, "client.ts"), "utf8")).toBe(halfWritten);
     expect(readProgress(second.root).results["01.2"]?.points).toBeGreaterThan(0);
-    const fresh = await openProfile(second.base);
+    const fresh = await openProfile(second.address);
     await expectAllProgress(fresh, second.base);
     await fresh.getByText("The recipe for step 6").waitFor();
     second.write("client.ts", getClient(5));
@@ -146,8 +147,8 @@ describeBook("progress", () => {
   });
 
   test("the book follows the terminal, returns to an edit, and outlasts a lost server and a damaged file", async () => {
-    const { root, base, run, write } = await createClone();
-    const page = await openProfile(base);
+    const { root, address, base, run, write } = await createClone();
+    const page = await openProfile(address);
     await openStep(page, base, "01.2-step-6");
     await gradeCode(page, getClient(5));
     await page.locator(".brief.failed").waitFor();
@@ -181,10 +182,10 @@ describeBook("progress", () => {
   });
 
   test("a clone takes over the files and the browser's storage of release 2.0, and regrades", async () => {
-    const { root, base, run, write } = await createClone(sample.files);
+    const { root, address, base, run, write } = await createClone(sample.files);
     write("server.ts", solvedServer);
     write("client.ts", getClient(5));
-    await expectAllProgress(await openProfile(base, sample.localStorageUnderStart), base);
+    await expectAllProgress(await openProfile(address, sample.localStorageUnderStart), base);
     expect(readProgress(root).repairs[puzzle]?.text).toContain("// Mine");
     const outputs = [await run("grade", "01.1"), await run("grade", "01.1")];
     expect(outputs.map((output) => output.includes("Regrading 01.2"))).toEqual([true, false]);

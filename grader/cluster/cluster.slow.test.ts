@@ -72,8 +72,8 @@ test.each(inject("tier") === "full" ? ["14", "19"] : ["14"])(
   async (chapter) => {
     const terminal = new ClusterProcess(chapter);
     await terminal.waitForOutput(/Type help/);
-    const port = Number(/psql .* -p (\d+)/.exec(terminal.output)?.[1]);
-    let client = await connect(port);
+    const { port, password } = terminal;
+    let client = await connect(/postgresql:\S+/.exec(terminal.output)![0]);
     await client.query("CREATE TABLE accounts (id TEXT PRIMARY KEY, balance DECIMAL)");
     await client.query("INSERT INTO accounts (id, balance) VALUES ('A', 500), ('B', 500)");
     await client.query("BEGIN");
@@ -90,7 +90,7 @@ test.each(inject("tier") === "full" ? ["14", "19"] : ["14"])(
     terminal.type("locks");
     await terminal.waitForOutput(/accounts\/B on s1: locked .* to write \(B,600\), primary accounts\/A/);
     await terminal.waitForOutput(/another node: .* -p \d+/);
-    client = await connect(Number(/another node: .* -p (\d+)/.exec(terminal.output)?.[1]));
+    client = await connect(Number(/another node: .* -p (\d+)/.exec(terminal.output)?.[1]), password);
     const { rows } = await client.query("SELECT * FROM accounts");
     expect(rows).toEqual([
       { id: "A", balance: "400" },
@@ -116,7 +116,10 @@ test("chapter 19's database keeps a row when its replica moves and two of its th
   const members = placement.exec(terminal.output)!.slice(1);
   const ids = ["n1", "n2", "n3", "n4"];
   const [from, other] = members as [string, string];
-  const client = await connect(Number(new RegExp(`${members[2]} +port (\\d+)`).exec(terminal.output)?.[1]));
+  const client = await connect(
+    Number(new RegExp(`${members[2]} +port (\\d+)`).exec(terminal.output)?.[1]),
+    terminal.password,
+  );
   // This key is on s1.
   await client.query("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (3)");
   for (const [, group, nodes = ""] of [...terminal.output.matchAll(/(\w+) on ((?:n\d ?){3})/g)]) {
@@ -141,7 +144,8 @@ test.runIf(inject("tier") === "full")("a range that splits under a lock survives
   const terminal = new ClusterProcess("19", "--database=split");
   terminal.type("status");
   await terminal.waitForOutput(/n3 +port/);
-  const open = (id: string) => connect(Number(new RegExp(`${id} +port (\\d+)`).exec(terminal.output)?.[1]));
+  const open = (id: string) =>
+    connect(Number(new RegExp(`${id} +port (\\d+)`).exec(terminal.output)?.[1]), terminal.password);
   const doomed = await open("n1");
   // All of these keys are on s1.
   await doomed.query("CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT INTO t VALUES (3, 0), (6, 0)");

@@ -98,9 +98,10 @@ test("a store without its optional parts refuses deletes, and is checked only fo
   );
   terminal.type("del x", 'set é "a b"', "load 2");
   await terminal.waitForStatus(clientsAreServed);
-  const url = `http://${loopback}:${/-p (\d+)/.exec(terminal.output)?.[1]}/é`;
-  expect((await fetch(url, { method: "DELETE" })).status).toBe(501);
-  expect(await (await fetch(url)).text()).toBe("a b");
+  const url = `http://${loopback}:${terminal.port}/é`;
+  const headers = { authorization: `Basic ${btoa(`:${terminal.password}`)}` };
+  expect((await fetch(url, { method: "DELETE", headers })).status).toBe(501);
+  expect(await (await fetch(url, { headers })).text()).toBe("a b");
   terminal.type("quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toMatch(
@@ -108,13 +109,24 @@ test("a store without its optional parts refuses deletes, and is checked only fo
   );
 });
 
-test("a node whose port was taken says so, and the ring's clients wait for it", async () => {
+test("a node whose port was taken says so, its peers send no message there, and the ring's clients wait for it", async () => {
   const terminal = new ClusterProcess("05");
   terminal.type("load 2", "kill n1");
   await terminal.waitForOutput(/Killed n1/);
-  const port = Number(/-p (\d+)/.exec(terminal.output)?.[1]) + 1_000;
-  const squatter = createServer((socket) => socket.destroy()).listen(port, loopback);
-  await once(squatter, "listening");
+  const port = terminal.port + 1_000;
+  const overheard: string[] = [];
+  const squatter = createServer((socket) => {
+    let text = "";
+    // Echoing the handshake is the best that a program without the secret can do.
+    socket.on("data", (bytes) => {
+      text += bytes.toString("latin1");
+      socket.write(bytes);
+    });
+    socket.on("error", () => {}).on("close", () => overheard.push(text));
+  }).listen(port, loopback);
+  await expect.poll(() => overheard.length, { timeout: 120_000 }).toBeGreaterThan(4);
+  // That is a challenge and its answer.
+  expect(Math.max(...overheard.map((text) => text.length))).toBe(64);
   terminal.type("start n1");
   await terminal.waitForOutput(/n1 can't start, because another program has taken its port/);
   await once(squatter.close(), "close");

@@ -30,7 +30,8 @@ afterAll(() => session.close());
 
 async function writeBalance(value: string): Promise<void> {
   const url = `http://${loopback}:${session.supervisor.clientPorts.n1}/balance`;
-  expect((await fetch(url, { method: "PUT", body: value })).status).toBe(200);
+  const headers = { authorization: `Basic ${btoa(`:${session.supervisor.password}`)}` };
+  expect((await fetch(url, { method: "PUT", headers, body: value })).status).toBe(200);
 }
 
 test("a web page can't deliver a message to a peer port", async () => {

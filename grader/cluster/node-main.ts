@@ -93,6 +93,8 @@ async function inspect(
 
 async function run(config: ClusterNodeConfig): Promise<void> {
   const { self, peerPorts, clientPorts, folder } = config;
+  // Compaction replaces the disk with a new file, which must be private too.
+  process.umask(0o077);
   const links = new PeerLinks(self, peerPorts, config.peerSecret);
   let holdId = 0;
   const inspector = new DatabaseInspector(({ isHeld, startTs }) => {
@@ -129,7 +131,7 @@ async function run(config: ClusterNodeConfig): Promise<void> {
   const engine = createEngineClient(sendToSupervisor);
   const storeInterface = store.language === "SQL" ? { engine: engine.transport } : { features };
   if (hasClientPorts(store) && !config.refusesClients)
-    await listen(clientPorts[self]!, storeInterface, createClient);
+    await listen(clientPorts[self]!, config.password, storeInterface, createClient);
   process.on("message", (message: SupervisorMessage) => {
     if ("linkFaults" in message) links.setFaults(message.linkFaults);
     else if ("listLinks" in message)

@@ -37,10 +37,12 @@ export interface ClusterNodeConfig extends StoreProcessConfig {
   readonly members: readonly NodeId[];
   /** The ports on which nodes listen for each other. */
   readonly peerPorts: PortMap;
-  /** The random string that opens every connection between two nodes of this cluster. */
+  /** The random string by which the nodes of this cluster recognize each other. */
   readonly peerSecret: string;
   /** The ports on which nodes listen for clients. */
   readonly clientPorts: PortMap;
+  /** The password that clients must give. */
+  readonly password: string;
 }
 
 /** The configuration of the process that runs 19.9's controller. */

@@ -1,4 +1,4 @@
-import { timingSafeEqual } from "node:crypto";
+import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { createInterface } from "node:readline";
@@ -23,17 +23,20 @@ export interface LinkFault {
 /** The send buffer limit per peer. Further messages are dropped, so a paused peer can't exhaust the sender's memory. */
 const maxBufferedBytes = 4_000_000;
 const reconnectMs = 50;
+/** The size of a challenge, and of the HMAC that answers it. */
+const handshakeBytes = 32;
 
 /**
  * The transport between nodes: newline-delimited JSON over one TCP connection per direction. Delivery is best effort,
  * and a message is dropped if its connection is down. Call `open` once the node is ready to receive.
  *
- * Any local program or web page can reach the port, so a connection is closed unread unless it opens with the cluster's secret.
+ * Any local program can reach a node's port, or take it over while the node is down. So before a connection carries a message,
+ * each end proves that it knows the cluster's secret, without revealing it.
  */
 export class PeerLinks {
   readonly #self: NodeId;
   readonly #ports: PortMap;
-  readonly #secret: Buffer;
+  readonly #secret: string;
   readonly #sockets = new Map<NodeId, Socket>();
   /** The messages that a slow link is holding, oldest first. */
   readonly #delayed = new Set<{ readonly to: NodeId; readonly line: string }>();
@@ -42,11 +45,11 @@ export class PeerLinks {
   constructor(self: NodeId, ports: PortMap, secret: string) {
     this.#self = self;
     this.#ports = ports;
-    this.#secret = Buffer.from(secret);
+    this.#secret = secret;
   }
 
   async open(onMessage: (from: NodeId, message: unknown) => void): Promise<void> {
-    const server = createServer((socket) => {
+    const server = createServer({ noDelay: true }, (socket) => {
       socket.on("error", () => {});
       this.#authenticate(socket, () => {
         const lines = createInterface({ input: socket });
@@ -85,11 +88,25 @@ export class PeerLinks {
   }
 
   #authenticate(socket: Socket, onSuccess: () => void): void {
-    const onReadable = () => {
-      const received: Buffer | null = socket.read(this.#secret.length);
+    // An answer names both ends, so it can't be sent back or passed on to another connection.
+    const here = `${socket.localAddress}:${socket.localPort}`;
+    const there = `${socket.remoteAddress}:${socket.remotePort}`;
+    const sign = (from: string, to: string, bytes: Buffer) =>
+      createHmac("sha256", this.#secret).update(`${from} ${to} `).update(bytes).digest();
+    const challenge = randomBytes(handshakeBytes);
+    const expected = sign(there, here, challenge);
+    socket.write(challenge);
+    let hasAnswered = false;
+    const onReadable = (): void => {
+      const received: Buffer | null = socket.read(handshakeBytes);
       if (received === null) return;
+      if (!hasAnswered) {
+        hasAnswered = true;
+        socket.write(sign(here, there, received));
+        return onReadable();
+      }
       socket.off("readable", onReadable);
-      if (received.length === this.#secret.length && timingSafeEqual(received, this.#secret)) onSuccess();
+      if (received.length === handshakeBytes && timingSafeEqual(received, expected)) onSuccess();
       else socket.destroy();
     };
     socket.on("readable", onReadable);
@@ -108,8 +125,7 @@ export class PeerLinks {
 
   #connect(to: NodeId): void {
     const socket = connect({ port: this.#ports[to]!, host: loopback, noDelay: true });
-    this.#sockets.set(to, socket);
-    socket.write(this.#secret);
+    socket.on("connect", () => this.#authenticate(socket, () => this.#sockets.set(to, socket.resume())));
     socket.on("error", () => {});
     socket.on("close", () => setTimeout(() => this.#connect(to), reconnectMs));
   }

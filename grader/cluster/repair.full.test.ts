@@ -12,8 +12,8 @@ const matchPlacementWithout = (digits: string) =>
 async function start(folder: string) {
   const terminal = new ClusterProcess("19", `--data=${folder}`, "--nodes=5", "--database=split");
   await terminal.waitForOutput(/Type help/);
-  const port = Number(/ -p (\d+)/.exec(terminal.output)![1]);
-  const client = await connect(port - (port % 10) + 5);
+  const { port, password } = terminal;
+  const client = await connect(port - (port % 10) + 5, password);
   const expectSql = (sql: string, expected: string) =>
     vi.waitFor(async () => expect(await runSql(client, sql)).toBe(expected), {
       timeout: 120_000,
@@ -59,8 +59,8 @@ test("a node with a truncated disk stays down, and is replaced only once the oth
   const expectSql = (terminal: ClusterProcess, sql: string, expected: string) =>
     vi.waitFor(
       async () => {
-        const port = Number(/ -p (\d+)/.exec(terminal.output)![1]);
-        const client = await connect(port - (port % 10) + 3);
+        const { port, password } = terminal;
+        const client = await connect(port - (port % 10) + 3, password);
         expect(await runSql(client, sql).finally(() => client.end())).toBe(expected);
       },
       { timeout: 240_000, interval: 200 },

@@ -1,6 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import type { GroupId, GroupPlacement } from "#protocol/19-your-database";
 import { UsageError } from "#support/usage-error.ts";
+import { formatPsqlCommand } from "./api/client-commands.ts";
 import { type ClusterHealth, findOutages } from "./commit/outages.ts";
 import {
   type CommitAim,
@@ -94,9 +95,9 @@ export class SqlConsole {
     this.prompt.close();
   }
 
-  /** Returns a psql command that connects to the cluster. */
-  formatInvitation(): string {
-    return `psql -h localhost -p ${this.#host.supervisor.clientPorts[this.#rankGateways()[0]!]}`;
+  /** Returns the port to suggest to the user's own client. */
+  choosePort(): number {
+    return this.#host.supervisor.clientPorts[this.#rankGateways()[0]!]!;
   }
 
   /** Lists the nodes, starting with the running one that leads the fewest groups, since it is likely to survive `kill leader`. */
@@ -157,7 +158,9 @@ export class SqlConsole {
     print(`Killed ${id}, ${roles.join(" and ")}. Restart it with: start ${id}`);
     // The prompt reconnects by itself.
     if (id === gateway && !isOwnCommit && this.#host.supervisor.ids.some(this.#health.isUp))
-      print(`To connect to another node: ${this.formatInvitation()}`);
+      print(
+        `To connect to another node: ${formatPsqlCommand(this.choosePort(), this.#host.supervisor.password)}`,
+      );
   }
 
   async #inspect(query: ShardQuery): Promise<KeyReport[]> {

@@ -1,10 +1,10 @@
-import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { bundleProgram } from "#engine/build/programs.ts";
 import type { NodeId } from "#lib/sim";
 import { createTempFolder } from "#real-time/temp-folders.ts";
 import { tryRemovePath } from "#support/move-file.ts";
+import { createSecret } from "#support/secrets.ts";
 import { Subprocess } from "#support/subprocess.ts";
 import { UsageError } from "#support/usage-error.ts";
 import type { ClientRequest, ClientResponse } from "./api/store-client.ts";
@@ -59,6 +59,8 @@ export interface ClusterPlan extends Omit<StoreProcessConfig, "folder"> {
 export interface SupervisorOptions extends ClusterPlan {
   /** A folder with a disk for each node, which is left in place. By default, the disks are new, and `close` deletes them. */
   readonly folder?: string | undefined;
+  /** The password of the client ports. By default, it is a new one. */
+  readonly password?: string | undefined;
   /** The nodes that have been replaced, in order. */
   readonly retired?: readonly NodeId[] | undefined;
   /** The nodes whose disks can't be empty. */
@@ -71,6 +73,7 @@ export class Supervisor {
   /** Every node that the cluster has ever had. One that has been replaced stays down. */
   readonly nodes = new Map<NodeId, ProcessStatus>();
   readonly engine = new EngineProcess();
+  readonly password: string;
   clientPorts: PortMap = {};
   /** The path of the program that the processes run, once the cluster is open. */
   program = "";
@@ -80,7 +83,7 @@ export class Supervisor {
   readonly #folder: string;
   readonly #processes = new Map<NodeId, Subprocess>();
   readonly #linkFaults = new Map<NodeId, Map<NodeId, LinkFault>>();
-  readonly #peerSecret = randomUUID();
+  readonly #peerSecret = createSecret();
   #peerPorts: PortMap = {};
   #ports: PortRange | undefined;
   #hold: CommitHold = { id: 0, after: undefined };
@@ -91,6 +94,7 @@ export class Supervisor {
 
   constructor(options: SupervisorOptions) {
     this.#options = options;
+    this.password = options.password ?? createSecret();
     this.#folder = options.folder ?? createTempFolder();
     this.ids = Array.from({ length: options.count }, () => this.#addNode());
     for (const id of options.retired ?? []) this.#retire(id);
@@ -244,6 +248,7 @@ export class Supervisor {
       peerPorts: this.#peerPorts,
       peerSecret: this.#peerSecret,
       clientPorts: this.clientPorts,
+      password: this.password,
       folder: this.#folder,
     } satisfies ClusterNodeConfig);
     this.#send(id, { hold: this.#hold });

@@ -36,10 +36,12 @@ export async function startCluster(
   return supervisor;
 }
 
-/** Connects to a node's port or to a PostgreSQL URL. The client returns every value as text. */
-export async function connect(target: number | string | undefined): Promise<pg.Client> {
+/** Connects to a node's port with its password, or to a PostgreSQL URL. The client returns every value as text. */
+export async function connect(target: number | string | undefined, password?: string): Promise<pg.Client> {
   const address =
-    typeof target === "string" ? { connectionString: target } : { host: loopback, port: target, user: "ann" };
+    typeof target === "string"
+      ? { connectionString: target }
+      : { host: loopback, port: target, user: "ann", password };
   const client = new pg.Client({ ...address, types: { getTypeParser: () => String } });
   client.on("error", () => {});
   await client.connect();
@@ -64,5 +66,7 @@ export async function runPostgresClient(
 ): Promise<string> {
   const target = ["-h", loopback, "-p", String(cluster.clientPorts.n1), "-U", "ann"];
   const path = join(findBinaries(undefined).folder, program);
-  return await readOutput(path, [...target, ...args, "postgres"]);
+  return await readOutput(path, [...target, ...args, "postgres"], {
+    env: { ...process.env, PGPASSWORD: cluster.password },
+  });
 }

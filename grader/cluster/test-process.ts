@@ -26,6 +26,16 @@ export class ClusterProcess {
     return this.child.output;
   }
 
+  /** The port that the banner suggests. */
+  get port(): number {
+    return Number(/ -p (\d+)/.exec(this.output)?.[1]);
+  }
+
+  /** The password in the banner. */
+  get password(): string {
+    return /workbook:(\w+)/.exec(this.output)![1]!;
+  }
+
   type(...lines: string[]): void {
     this.child.getInput()?.write(lines.map((line) => `${line}\n`).join(""));
   }

@@ -6,7 +6,7 @@ import { createInterface } from "node:readline";
 import { setTimeout } from "node:timers/promises";
 import type { Browser } from "playwright-core";
 import { buildStorageScript } from "#book/sample-progress.ts";
-import { startBook } from "#book/server/test-checkout.ts";
+import { logIn, startBook } from "#book/server/test-checkout.ts";
 import { languageWorkerUrl, turnToPage } from "#book/test-server.ts";
 import { listOverlayFiles } from "#engine/compiler/overlay.ts";
 import { findPart, loadRubric } from "#engine/course/chapters.ts";
@@ -72,7 +72,7 @@ export async function* benchmarkSteps(): AsyncGenerator<BenchmarkResult> {
   }
   await using browser = await openBrowser();
   await using book = await startBook(projectRoot);
-  for (const workload of workloads) yield* await measureBook(browser, book.base, workload);
+  for (const workload of workloads) yield* await measureBook(browser, book.address, workload);
 }
 
 function readSolution(slug: string): StepFiles {
@@ -219,7 +219,7 @@ const gradeInPage = `new Promise((resolve) => {
 
 async function measureBook(
   browser: Browser,
-  base: string,
+  address: string,
   workload: StepWorkload,
 ): Promise<BenchmarkResult[]> {
   const { slug, part, files } = workload;
@@ -233,7 +233,8 @@ async function measureBook(
   await page.route(languageWorkerUrl, () => {});
   const stored = [...files].map(([file, text]) => [`work/${slug}/${file}`, JSON.stringify({ text })]);
   await page.addInitScript(buildStorageScript(Object.fromEntries(stored)));
-  await page.goto(`${base}${slug}.html`);
+  await logIn(page, address);
+  await page.goto(new URL(`${slug}.html`, address).href);
   await turnToPage(page, part.part);
   await page.keyboard.press("e");
   return await compareWaits("the book", workload, async (text) => {

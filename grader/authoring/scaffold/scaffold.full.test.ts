@@ -95,11 +95,12 @@ test("a class grades it, and has no exam on it", () => {
 test.skipIf(lacksBrowser)("the book grades it", async () => {
   const server = new Subprocess(process.execPath, ["grader/cli.mjs", "start"], { cwd: handout });
   onTestFinished(() => void server.kill("SIGTERM"));
-  const [address] = /http:\S+/.exec(await waitForOutput(server, "Ctrl+C")) ?? [];
+  const [address = ""] = /http:\S+/.exec(await waitForOutput(server, "Ctrl+C")) ?? [];
   const browser = await openBrowser();
   onTestFinished(() => browser.close());
   const page = await browser.newPage();
-  await page.goto(`${address}/${slug}.html?editor#771-the-server`);
+  await page.goto(address);
+  await page.goto(new URL(`${slug}.html?editor#771-the-server`, address).href);
   const solution = readFileSync(solutionPath(course, slug, "server.ts"), "utf8");
   await gradeCode(page, solution.replace("ctx.disk.sync();", ""));
   await page.locator("#workspace").getByText("Reused ID").first().waitFor();

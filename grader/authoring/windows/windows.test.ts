@@ -6,6 +6,7 @@
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { logIn } from "#book/server/test-checkout.ts";
 import { gradePart } from "#book/test-server.ts";
 import { connect, runSql } from "#cluster/test-cluster.ts";
 import { expectTranscript, readExperiment } from "#cluster/test-experiment.ts";
@@ -179,8 +180,8 @@ describe.skipIf(skipReason !== undefined)("on Windows", () => {
 
   test("chapter 14's cluster runs SQL", async () => {
     const cluster = await machine.start("npm run cluster 14 -- --against=solutions --nodes=3");
-    const [, port] = await waitForOutput(cluster, /psql .* -p (\d+)/);
-    const client = await connect(Number(port));
+    const [url] = await waitForOutput(cluster, /postgresql:\S+?\/postgres/);
+    const client = await connect(url);
     const insert = "CREATE TABLE t (id SERIAL PRIMARY KEY, v DECIMAL); INSERT INTO t (v) VALUES (0.1), (0.2)";
     const inserted = await runSql(client, insert);
     expect(inserted).toBe("INSERT");
@@ -194,10 +195,11 @@ describe.skipIf(skipReason !== undefined)("on Windows", () => {
     save(stub);
     // Windows ignores case, so this path differs from Vite's spelling of it in more than its separators.
     const server = await machine.start('node "c:\\my workbook (1)\\grader\\cli.mjs" start');
-    const [address] = await waitForOutput(server, /http:\/\/127\.0\.0\.1:\d+/);
+    const [login, address] = await waitForOutput(server, /(http:\/\/127\.0\.0\.1:\d+)\/\?key=\w+(?= )/);
     const browser = await openBrowser();
     onTestFinished(() => browser.close());
     const page = await browser.newPage();
+    await logIn(page, login);
     // The first page waits for its bundles, and Wine's file access is slow.
     page.setDefaultTimeout(3 * timeout);
     await page.addInitScript(`
@@ -216,7 +218,7 @@ describe.skipIf(skipReason !== undefined)("on Windows", () => {
     const { tests = [] } = ((await verdict.jsonValue()) as ChapterVerdict).parts[0] ?? {};
     expect(new Set(tests.map(({ status }) => status))).toEqual(new Set(["passed"]));
     const spoiler = encodeURI(`${address}/@fs/C:/My Workbook (1)/solutions/${slug}/hash.ts?raw`);
-    const response = await fetch(spoiler);
-    expect(response.status).toBe(404);
+    const response = await page.request.get(spoiler);
+    expect(response.status()).toBe(404);
   });
 });

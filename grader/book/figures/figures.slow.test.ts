@@ -11,7 +11,7 @@ import { readOutput } from "#support/subprocess.ts";
 import { browser, describeInBrowser } from "#support/test-browser.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { getContentType } from "../server/pages.ts";
-import { copyBookCache, copyProject, startBook } from "../server/test-checkout.ts";
+import { copyBookCache, copyProject, logIn, startBook } from "../server/test-checkout.ts";
 import { addDatabaseSolution } from "../site/write-book.ts";
 import { buildAndServeBook, onPageError } from "../test-server.ts";
 import { computeResult } from "./compute.ts";
@@ -49,6 +49,7 @@ describeInBrowser("the figures in a browser", () => {
       reducedMotion: "reduce",
       ...options,
     });
+    await logIn(page, server.address);
     problems = [];
     page.on("console", (message) => message.type() === "error" && problems.push(message.text()));
     onPageError(page, (message) => problems.push(message));
@@ -254,6 +255,7 @@ describeInBrowser("the figures in a browser", () => {
       onTestFinished(() => context.close());
       const first = await context.newPage();
       const second = await context.newPage();
+      await logIn(first, server.address);
       const url = `${base}19-your-database.html?console`;
       const run = async (tab: Page, sql: string, reply: string) => {
         // Until this button appears, the page may still be the static first frame.

@@ -7,7 +7,7 @@ import { waitForOutput } from "#support/test-children.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { copyBookCache, copyProject } from "./test-checkout.ts";
 
-test("`npm start` prints the book's address and serves nothing but the book", async () => {
+test("`npm start` prints the book's address and serves nothing but the book, only to its owner", async () => {
   const root = createTestFolder();
   copyProject(root);
   copyBookCache(root);
@@ -17,16 +17,21 @@ test("`npm start` prints the book's address and serves nothing but the book", as
   const child = new Subprocess("node", ["grader/cli.mjs", "start"], { cwd: root });
   try {
     const output = await waitForOutput(child, "\n");
-    const [, port = ""] =
-      /^The book is at http:\/\/127\.0\.0\.1:(\d+) until you press Ctrl\+C\.\n$/.exec(output) ?? [];
-    const getStatus = (path: string, headers = {}, body?: string) =>
+    const [, port = "", key = ""] =
+      /^The book is at http:\/\/127\.0\.0\.1:(\d+)\/\?key=(\w+) until you press Ctrl\+C\.\n$/.exec(output) ??
+      [];
+    const login = await fetch(`http://127.0.0.1:${port}/?key=${key}`, { redirect: "manual" });
+    const [cookie = ""] = login.headers.get("set-cookie")!.split(";");
+    const getStatus = (path: string, otherHeaders = {}, body?: string) =>
       new Promise<number | undefined>((resolve) => {
+        const headers = { cookie, ...otherHeaders };
         const method = body === undefined ? "GET" : "PUT";
         const pending = request({ host: "127.0.0.1", port, path, headers, method }, (response) => {
           response.resume();
           resolve(response.statusCode);
         });
-        pending.end(body);
+        pending.on("upgrade", (response, socket) => resolve(socket.destroy() && response.statusCode));
+        pending.on("error", () => resolve(undefined)).end(body);
       });
     expect(await getStatus("/")).toBe(200);
     expect(await getStatus("/01-first-node.html")).toBe(200);
@@ -62,6 +67,20 @@ test("`npm start` prints the book's address and serves nothing but the book", as
       ["/exercises/99-nowhere/hash.ts", own],
     ] as const)
       expect(await getStatus(path, headers, body), path).toBeGreaterThanOrEqual(400);
+    const upgrade = {
+      connection: "upgrade",
+      upgrade: "websocket",
+      "sec-websocket-version": "13",
+      "sec-websocket-key": btoa("sixteen bytes..."),
+      "sec-websocket-protocol": "vite-hmr",
+    };
+    expect(await getStatus("/", upgrade)).toBe(101);
+    for (const stranger of [{ cookie: "" }, { cookie: cookie.slice(0, -1) }]) {
+      for (const path of ["/", "/?key=guess", "/progress.json", "/exercises/05-partitioning.json"])
+        expect(await getStatus(path, stranger), path).toBe(401);
+      expect(await getStatus("/exercises/05-partitioning/hash.ts", { ...own, ...stranger }, body)).toBe(401);
+      expect(await getStatus("/", { ...upgrade, ...stranger })).toBeUndefined();
+    }
     expect(await getStatus("/%")).toBeGreaterThanOrEqual(400);
     expect(await getStatus("/99-nowhere.html")).toBe(404);
   } finally {

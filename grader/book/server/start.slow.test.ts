@@ -12,7 +12,7 @@ import { runProcess } from "#support/subprocess.ts";
 import { browser, describeInBrowser } from "#support/test-browser.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 import { chooseFromMenu, turnToPage } from "../test-server.ts";
-import { copyBookCache, copyProject, gradeCode, openUntilLive, startBook } from "./test-checkout.ts";
+import { copyBookCache, copyProject, gradeCode, logIn, openUntilLive, startBook } from "./test-checkout.ts";
 
 const coreChapters = await listCoreChapters(projectRoot);
 const isFull = inject("tier") === "full";
@@ -20,6 +20,7 @@ const isFull = inject("tier") === "full";
 describeInBrowser("under npm start", () => {
   let copy: string;
   let base: string;
+  let address: string;
   let page: Page;
 
   beforeAll(async () => {
@@ -27,11 +28,12 @@ describeInBrowser("under npm start", () => {
     copyProject(copy);
     copyBookCache(copy);
     const server = await startBook(copy);
-    base = server.base;
+    ({ base, address } = server);
     return server.stop;
   });
   beforeEach(async () => {
     page = await browser.newPage();
+    await logIn(page, address);
     return () => page.close();
   });
 
@@ -53,8 +55,18 @@ describeInBrowser("under npm start", () => {
     expect(requests.length, requests.join("\n")).toBeLessThanOrEqual(50);
   });
 
+  test("the printed address opens the cover in a new browser, which then needs no key", async () => {
+    await page.context().clearCookies();
+    await page.goto(base);
+    await page.getByText("Open the whole address that npm start printed").waitFor();
+    const connected = page.waitForEvent("websocket").then((socket) => socket.waitForEvent("framereceived"));
+    await Promise.all([page.goto(address), connected]);
+    expect(page.url()).toBe(base);
+    expect((await page.goto(`${base}01-first-node.html`))?.status()).toBe(200);
+  });
+
   test("slides are connected to the server, like any other page", async () => {
-    const response = await fetch(`${base}01-first-node.slides.html`);
+    const response = await page.request.get(`${base}01-first-node.slides.html`);
     const html = await response.text();
     expect(html).toContain("<html data-local ");
   });

@@ -24,7 +24,7 @@ export function copyBookCache(folder: string): void {
   if (existsSync(cache)) cpSync(cache, cachePath(folder, "book-cache"), { recursive: true, filter });
 }
 
-/** Runs `npm start` in a folder. `base` is the book's address, with a final slash, and `pid` is the server's process ID. */
+/** Runs `npm start` in a folder. `address` is what it printed, `base` is that without its key, and `pid` is the server's process ID. */
 export async function startBook(cwd: string) {
   const server = new Subprocess(process.execPath, ["grader/cli.mjs", "start"], {
     cwd,
@@ -38,11 +38,17 @@ export async function startBook(cwd: string) {
   if (!address) throw new Error(`npm start printed no address: ${line}`);
   const stop = () => server.kill("SIGTERM");
   return {
-    base: `${address}/`,
+    address,
+    base: new URL("/", address).href,
     pid: server.pid as number,
     stop,
     [Symbol.asyncDispose]: async () => void (await stop()),
   };
+}
+
+/** Gives a page's browser profile the cookie that comes with the printed address, without opening the cover. */
+export async function logIn(page: Page, address: string): Promise<void> {
+  await page.request.get(address, { maxRedirects: 0, timeout: 0 });
 }
 
 /** Opens a page of the book, and waits until its first figure has run. */

@@ -5,7 +5,14 @@ import { exercisePath, projectRoot, solutionPath, statePath } from "#engine/cour
 import { missingBrowserReason, openBrowser } from "#support/chromium.ts";
 import { readOutput } from "#support/subprocess.ts";
 import { createTestFolder } from "#support/test-folder.ts";
-import { copyBookCache, copyProject, gradeCode, openUntilLive, startBook } from "../server/test-checkout.ts";
+import {
+  copyBookCache,
+  copyProject,
+  gradeCode,
+  logIn,
+  openUntilLive,
+  startBook,
+} from "../server/test-checkout.ts";
 import { BookSite } from "./site.ts";
 
 /** Windows doesn't allow "?" in a name. */
@@ -35,13 +42,14 @@ describe.skipIf(missingBrowserReason !== undefined && !process.env.CI)(
       const browser = await openBrowser();
       onTestFinished(() => browser.close());
       const page = await browser.newPage();
+      await logIn(page, server.address);
       await openUntilLive(page, `${server.base}${slug}.html`);
       await page.locator('.your-turn[data-editor="01.1"]').dispatchEvent("click");
       await gradeCode(page, readFileSync(solutionPath(copy, slug, "server.ts"), "utf8"));
       await page.locator("#contents [data-state=full]", { hasText: "01.1" }).waitFor({ state: "attached" });
       await page.getByText("No type errors").waitFor();
-      const response = await fetch(`${server.base}traces/01-1.json`);
-      expect(response.status).toBe(200);
+      const response = await page.request.get(`${server.base}traces/01-1.json`);
+      expect(response.status()).toBe(200);
 
       await page.evaluate(
         'addEventListener("workbook:saved", ({ detail }) => { window.saved = detail.file; })',

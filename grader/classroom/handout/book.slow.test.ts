@@ -1,7 +1,7 @@
 import { copyFileSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
-import { startBook } from "#book/server/test-checkout.ts";
+import { logIn, startBook } from "#book/server/test-checkout.ts";
 import { bookArchiveFile, readArchive } from "#engine/course/book-archive.ts";
 import { projectRoot } from "#engine/course/paths.ts";
 import { readOutput } from "#support/subprocess.ts";
@@ -24,6 +24,15 @@ test("a book with one chapter links to no other chapter", () => {
   expect(cover.match(/Not in this handout/g)).toHaveLength(7);
 });
 
+test("a book's slides have only the times from the speaker's notes, which give the answers", () => {
+  const html = String(
+    readArchive(readFileSync(join(folder, bookArchiveFile))).get("05-partitioning.slides.html"),
+  );
+  const notes: string[] = JSON.parse(/id="speaker-notes">(.*?)<\/script>/s.exec(html)?.[1] ?? "");
+  expect(notes.length).toBeGreaterThan(10);
+  expect(notes.filter((note) => !/^\d+ minutes?\.$/.test(note))).toEqual([]);
+});
+
 test("a book doesn't have the plain source of a substitute", () => {
   const files = [...readArchive(readFileSync(join(folder, bookArchiveFile)))];
   const listFilesWith = (text: string) =>
@@ -37,6 +46,7 @@ describeInBrowser("the book of a handout, in a browser", () => {
     const server = await startBook(folder);
     onTestFinished(async () => void (await server.stop()));
     const page = await browser.newPage();
+    await logIn(page, server.address);
     await page.goto(`${server.base}05-partitioning.html?all`);
     const figure = page.locator("[data-live]").first();
     await figure.scrollIntoViewIfNeeded();

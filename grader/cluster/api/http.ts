@@ -1,18 +1,20 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { isSameSecret } from "#support/secrets.ts";
 import { type KeyValueClient, StoreUnavailableError } from "./key-value-client.ts";
 import { maxValueBytes } from "./resp.ts";
-import { sqlOnlyMessage } from "./store-client.ts";
+import { passwordAdvice, sqlOnlyMessage } from "./store-client.ts";
 
 /** The headers that would change the meaning of a request, and that we therefore can't ignore. */
 const unsupportedHeaders = /^(if-.*|range|content-range|content-encoding)$/;
 
 /**
- * Serves one HTTP request to a key-value store. `curl -L localhost:7201/x` reads x, and `curl -L -X PUT -d 7
- * localhost:7201/x` writes it. A node that can't serve the key redirects the client. Without a client, the store speaks SQL.
+ * Serves one HTTP request to a key-value store, with Basic authentication. `GET /x` reads x, and `PUT /x` writes it. A node
+ * that can't serve the key redirects the client. Without a client, the store speaks SQL.
  */
 export async function serveHttp(
   request: IncomingMessage,
   response: ServerResponse,
+  password: string,
   client: KeyValueClient | undefined,
 ): Promise<void> {
   const respond = (status: number, line: string, headers = {}) =>
@@ -25,6 +27,10 @@ export async function serveHttp(
   const rejection = findRejection(request, value);
   if (rejection) return respond(...rejection);
   if (!client) return respond(400, sqlOnlyMessage);
+  if (!isSameSecret(readPassword(request), password))
+    return respond(401, `wrong or missing password: ${passwordAdvice}`, {
+      "www-authenticate": 'Basic realm="cluster"',
+    });
   if (request.method === "DELETE" && client.deleteRefusal) return respond(501, client.deleteRefusal);
   const key = request
     .url!.slice(1)
@@ -44,6 +50,13 @@ export async function serveHttp(
     if (port === null) return respond(503, "no leader is known");
     respond(307, `redirecting to port ${port}`, { location: `http://127.0.0.1:${port}${request.url}` });
   }
+}
+
+function readPassword({ headers }: IncomingMessage): string {
+  const [, credentials = ""] = /^Basic +(.*)/i.exec(headers.authorization ?? "") ?? [];
+  return Buffer.from(credentials, "base64")
+    .toString()
+    .replace(/^[^:]*:/, "");
 }
 
 /** Returns the body as a byte string, or undefined if it is too large or the client hangs up. */

@@ -15,10 +15,12 @@ export type StoreInterface = { readonly engine: EngineTransport } | { readonly f
 
 /**
  * Listens on one port for Redis, HTTP and PostgreSQL clients, and detects the protocol from the first bytes of each
- * connection. `createClient` is called once per connection, or once per request for HTTP.
+ * connection. Each logs in with `password` in its protocol's own way, under any user name.
+ * `createClient` is called once per connection, or once per request for HTTP.
  */
 export async function listen(
   port: number,
+  password: string,
   store: StoreInterface,
   createClient: () => RequestExecutor,
 ): Promise<Server> {
@@ -26,16 +28,16 @@ export async function listen(
   const createKeyValueClient = () =>
     "features" in store ? new KeyValueClient(createClient(), store.features) : undefined;
   const http = createHttpServer(
-    (request, response) => void serveHttp(request, response, createKeyValueClient()),
+    (request, response) => void serveHttp(request, response, password, createKeyValueClient()),
   );
   const server = createServer({ noDelay: true }, (socket) => {
     socket.on("error", () => {});
     socket.once("data", (firstChunk: Buffer) => {
       if (firstChunk[0] === 0)
-        return new PostgresConnection(socket, createClient(), engine).onData(firstChunk);
+        return new PostgresConnection(socket, password, createClient(), engine).onData(firstChunk);
       if (/^[A-Z]+ \S+ HTTP\//.test(firstChunk.toString("latin1")))
         return passToHttp(socket, firstChunk, http);
-      new RedisSession(socket, createKeyValueClient()).onData(firstChunk);
+      new RedisSession(socket, password, createKeyValueClient()).onData(firstChunk);
     });
   });
   await once(server.listen(port, loopback), "listening");

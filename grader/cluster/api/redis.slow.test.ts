@@ -12,6 +12,7 @@ import { createTestFolder } from "#support/test-folder.ts";
 import { loopback } from "../peer-links.ts";
 import type { Supervisor } from "../supervisor.ts";
 import { startCluster } from "../test-cluster.ts";
+import { listKeyValueClients } from "./client-commands.ts";
 import { encodeCommand } from "./resp.ts";
 
 const hasRedis = runProcessSync("redis-server", ["--version"]).status === 0;
@@ -65,10 +66,11 @@ describe.each([raftStore, sessionStore])("the store of $slug", (store) => {
   const send = async (...commands: (readonly string[])[]) =>
     (
       await sendCommands({ host: loopback, port: cluster.clientPorts[cluster.leader!]! }, [
+        ["AUTH", cluster.password],
         ["CLIENT", "SETINFO", "lib-name", "test"],
         ...commands,
       ])
-    ).slice(1);
+    ).slice(2);
 
   test("answers random commands exactly as Redis does, or refuses them", async ({ skip }) => {
     skip(!hasRedis && !process.env.CI, "install redis-server to run it");
@@ -101,6 +103,17 @@ describe.each([raftStore, sessionStore])("the store of $slug", (store) => {
     }
   });
 
+  test("the printed commands work on a follower, and are refused without their password", ({ skip }) => {
+    skip(!hasRedis && !process.env.CI, "install redis-server to run it");
+    const [redis = "", curl = ""] = listKeyValueClients(getFollowerPort(), cluster.password);
+    const run = (line: string) =>
+      runProcessSync("sh", ["-c", line], { env: { PATH: process.env.PATH } }).stdout;
+    expect(run(redis.replace(/^\S+/, ""))).toContain("NOAUTH");
+    expect(run(redis)).toBe("OK\n");
+    expect(run(curl.replace(cluster.password, ""))).toContain("wrong or missing password");
+    expect(run(curl)).toBe("7");
+  });
+
   test("exactly one of several clients acquires a lock, and exactly one releases it", async () => {
     const race = async (...args: string[]) =>
       (await Promise.all([1, 2, 3, 4].map(() => send(args)))).flat().sort();
@@ -122,9 +135,10 @@ describe.each([raftStore, sessionStore])("the store of $slug", (store) => {
     );
     const resolve = (name: string) =>
       JSON.stringify(createRequire(join(clientsFolder, "package.json")).resolve(name));
+    const [url] = /redis:\S+/.exec(listKeyValueClients(getFollowerPort(), cluster.password).join("\n"))!;
     const script = `(async () => {
-      const io = new (require(${resolve("ioredis")}))(${getFollowerPort()});
-      const node = await require(${resolve("redis")}).createClient({ url: "redis://${loopback}:${getFollowerPort()}" }).connect();
+      const io = new (require(${resolve("ioredis")}))("${url}");
+      const node = await require(${resolve("redis")}).createClient({ url: "${url}" }).connect();
       await io.set("bytes", Buffer.from([255, 254]));
       const multi = await io.multi().set("inside", 1).exec().catch(() => "rejected");
       const results = [(await io.getBuffer("bytes")).toString("hex"), multi, await node.get("inside")];

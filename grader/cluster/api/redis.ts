@@ -1,10 +1,11 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
+import { isSameSecret } from "#support/secrets.ts";
 import { loopback } from "../peer-links.ts";
 import { type KeyValueClient, StoreUnavailableError } from "./key-value-client.ts";
 import { keyCommands, okReply } from "./redis-commands.ts";
 import { encodeCommand, encodeReply, parseCommand, RedisError, type RedisReply } from "./resp.ts";
-import { sqlOnlyMessage } from "./store-client.ts";
+import { passwordAdvice, sqlOnlyMessage } from "./store-client.ts";
 
 /** The version of Redis whose behavior the commands follow. */
 const redisVersion = "7.0.0";
@@ -14,9 +15,11 @@ const noLeader = new RedisError("CLUSTERDOWN no leader is known");
 /** Serves one client of the Redis protocol. Pipelined commands run one at a time, so replies are in request order. */
 export class RedisSession {
   readonly #socket: Socket;
+  readonly #password: string;
   readonly #client: KeyValueClient | undefined;
   #buffer = Buffer.alloc(0);
   #queue: Promise<void> = Promise.resolve();
+  #isLoggedIn = false;
   #version = 2;
   #name: string | null = null;
   /** Whether the client is a library. With default options, those don't follow redirects, so we follow them on their behalf. */
@@ -25,8 +28,9 @@ export class RedisSession {
   #isInMulti = false;
 
   /** Without a client, commands are answered with the advice to use SQL. */
-  constructor(socket: Socket, client: KeyValueClient | undefined) {
+  constructor(socket: Socket, password: string, client: KeyValueClient | undefined) {
     this.#socket = socket;
+    this.#password = password;
     this.#client = client;
     socket.on("data", (bytes: Buffer) => this.onData(bytes));
   }
@@ -62,13 +66,20 @@ export class RedisSession {
       // These are Redis Cluster's errors, so `redis-cli -c` follows the redirect.
       if (response.port === null) return encodeReply(noLeader);
       if (!this.#isLibrary) return encodeReply(new RedisError(`MOVED 0 ${loopback}:${response.port}`));
-      const reply = await forward(response.port, args);
+      const reply = await forward(response.port, this.#password, args);
       return reply === encodeReply(null) ? encodeReply(null, this.#version) : reply;
     }
   }
 
   async #execute([spelling = "", ...args]: readonly string[]): Promise<RedisReply> {
     const name = spelling.toUpperCase();
+    if (name === "AUTH") {
+      checkArity(name, args, 1, 2);
+      this.#logIn(args.at(-1)!);
+      return okReply;
+    }
+    if (name === "HELLO" && args.length >= 4 && /^AUTH$/i.test(args[1]!)) this.#logIn(args.splice(1, 3)[2]!);
+    if (!this.#isLoggedIn) throw new RedisError(`NOAUTH Authentication required: ${passwordAdvice}`);
     if (name === "MULTI" || this.#isInMulti) {
       this.#isInMulti = name !== "EXEC" && name !== "DISCARD";
       if (name === "DISCARD") return okReply;
@@ -84,6 +95,12 @@ export class RedisSession {
     checkArity(name, args, min!, max!);
     if (!this.#client) throw new RedisError(`ERR ${sqlOnlyMessage}`);
     return await run(this.#client, args[0]!, ...args.slice(1));
+  }
+
+  #logIn(password: string): void {
+    if (!isSameSecret(password, this.#password))
+      throw new RedisError(`WRONGPASS invalid password: ${passwordAdvice}`);
+    this.#isLoggedIn = true;
   }
 
   #executeConnectionCommand(name: string, args: readonly string[]): RedisReply {
@@ -102,10 +119,7 @@ export class RedisSession {
         if (args.length > 0) throw new RedisError("ERR INFO has no sections here");
         return `redis_version:${redisVersion}\r\nloading:0\r\n`;
       case "HELLO":
-        if (args.length > 1)
-          throw new RedisError(
-            "ERR HELLO takes only a protocol version here, and there is no authentication",
-          );
+        if (args.length > 1) throw new RedisError("ERR HELLO takes only a protocol version and AUTH here");
         if (!/^[23]$/.test(args[0] ?? "2")) throw new RedisError("NOPROTO unsupported protocol version");
         this.#version = Number(args[0] ?? this.#version);
         return { map: { server: "redis", version: redisVersion, proto: this.#version } };
@@ -137,17 +151,18 @@ function checkArity(name: string, args: readonly string[], min: number, max: num
 }
 
 /** Sends a command to another node, as a client that follows a redirect would, and returns the encoded reply. */
-async function forward(port: number, args: readonly string[]): Promise<string> {
+async function forward(port: number, password: string, args: readonly string[]): Promise<string> {
   const socket = connect({ port, host: loopback, signal: AbortSignal.timeout(forwardTimeoutMs) });
   try {
     await once(socket, "connect");
   } catch {
     return encodeReply(noLeader);
   }
-  socket.write(encodeCommand(args) + encodeCommand(["QUIT"]), "latin1");
+  socket.write([["AUTH", password], args, ["QUIT"]].map(encodeCommand).join(""), "latin1");
   const replies = Buffer.concat(await socket.toArray().catch(() => [])).toString("latin1");
-  const reply = replies.slice(0, -encodeReply(okReply).length);
-  if (reply === "" || !replies.endsWith(encodeReply(okReply)))
+  const ok = encodeReply(okReply);
+  const reply = replies.slice(ok.length, -ok.length);
+  if (reply === "" || replies !== ok + reply + ok)
     return encodeReply(
       new RedisError("UNKNOWN the leader didn't respond: the request may or may not take effect"),
     );

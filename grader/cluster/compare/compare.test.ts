@@ -4,14 +4,14 @@ import { afterAll, expect, test } from "vitest";
 import { type KvInput, kv } from "#lib/check";
 import type { Json } from "#lib/sim";
 import { listen } from "../api/listener.ts";
-import { clusterCodec, HttpConnection } from "../workload/http-client.ts";
+import { createClusterCodec, HttpConnection } from "../workload/http-client.ts";
 import { checkLinearizable } from "./failover-trial.ts";
 
 test("the HTTP client follows a redirect to the leader and sends later requests there", async () => {
   const values = new Map<string, Json>();
   let servedCount = 0;
   let redirectCount = 0;
-  const leader = await listen(0, { features: {} }, () => async (request) => {
+  const leader = await listen(0, "secret", { features: {} }, () => async (request) => {
     const { key } = request as KvInput;
     const { state, output = null } = kv.step(values.get(key) ?? null, request as KvInput);
     values.set(key, state);
@@ -19,13 +19,15 @@ test("the HTTP client follows a redirect to the leader and sends later requests 
     return { output };
   });
   const { port } = leader.address() as AddressInfo;
-  const follower = await listen(0, { features: {} }, () => async () => {
+  const follower = await listen(0, "secret", { features: {} }, () => async () => {
     redirectCount++;
     return { port };
   });
   const closed = createServer();
   afterAll(() => [leader, follower].map((server) => server.close()));
-  const connection = new HttpConnection(clusterCodec, [(follower.address() as AddressInfo).port]);
+  const connection = new HttpConnection(createClusterCodec("secret"), [
+    (follower.address() as AddressInfo).port,
+  ]);
   expect(await connection.request({ type: "put", key: "a/b", value: "7" })).toEqual({});
   expect(await connection.request({ type: "get", key: "a/b" })).toEqual({ answer: "7" });
   expect(await connection.request({ type: "get", key: "c" })).toEqual({ answer: null });
@@ -33,7 +35,9 @@ test("the HTTP client follows a redirect to the leader and sends later requests 
   await new Promise<void>((resolve) => closed.listen(0, "127.0.0.1", resolve));
   const free = (closed.address() as AddressInfo).port;
   await new Promise((resolve) => closed.close(resolve));
-  expect(await new HttpConnection(clusterCodec, [free]).request({ type: "get", key: "c" })).toBe("refused");
+  expect(
+    await new HttpConnection(createClusterCodec("secret"), [free]).request({ type: "get", key: "c" }),
+  ).toBe("refused");
 });
 
 test("a write that the store refused must have no effect", () => {

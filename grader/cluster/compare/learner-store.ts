@@ -1,6 +1,6 @@
 import { type ClusterPlan, Supervisor } from "../supervisor.ts";
 import type { StoreConnection } from "../workload/generator.ts";
-import { clusterCodec, HttpConnection } from "../workload/http-client.ts";
+import { createClusterCodec, HttpConnection } from "../workload/http-client.ts";
 import type { StoreUnderTest } from "./failover-trial.ts";
 
 /** Runs the learner's store as real processes for a failover trial. */
@@ -22,7 +22,11 @@ export class LearnerStore extends Supervisor implements StoreUnderTest {
   }
 
   connect(clientIndex: number): StoreConnection {
-    return new HttpConnection(clusterCodec, Object.values(this.clientPorts), clientIndex);
+    return new HttpConnection(
+      createClusterCodec(this.password),
+      Object.values(this.clientPorts),
+      clientIndex,
+    );
   }
 
   async findLeader(): Promise<string | undefined> {

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
@@ -38,6 +38,24 @@ test("data that would be misread is refused", async () => {
   data.save({ format: "1.0" });
   expect(() => data.assertFits(store, {})).toThrow("is in format 1.0");
 });
+
+test.skipIf(process.platform === "win32")(
+  "data that has no password gets one, which only its owner can read, like its disks",
+  async () => {
+    const folder = mkdtempSync(join(root, "shared-"));
+    writeFileSync(join(folder, "n1.disk"), "", { mode: 0o644 });
+    const data = await create(folder);
+    const password = data.loadPassword();
+    expect(password).toMatch(/^\w{24}$/);
+    expect(data.loadPassword()).toBe(password);
+    for (const name of ["cluster-password", "n1.disk", "n2.disk"])
+      expect(statSync(join(folder, name)).mode & 0o077, name).toBe(0);
+    writeFileSync(join(folder, "cluster-password"), "two words");
+    expect(() => data.loadPassword()).toThrow("Delete the file to get a new one");
+    data.erase(store);
+    expect(data.loadPassword()).not.toBe(password);
+  },
+);
 
 test("disks without a manifest are refused, and erasing them leaves other files alone", async () => {
   const folder = mkdtempSync(join(root, "orphans-"));

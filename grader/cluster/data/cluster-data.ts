@@ -5,6 +5,7 @@ import { chaptersRoot, statePath } from "#engine/course/paths.ts";
 import { displayPath, isFolder, writeFileAtomic } from "#support/files.ts";
 import { lockFolder } from "#support/folder-lock.ts";
 import { removePath } from "#support/move-file.ts";
+import { loadSecret, makePrivate } from "#support/secrets.ts";
 import { UsageError } from "#support/usage-error.ts";
 import type { NodeStatus } from "../composite-node.ts";
 import type { PlacementChanges } from "../replica-mover.ts";
@@ -12,6 +13,7 @@ import { sqlFormatVersion } from "../sql/format-version.ts";
 import type { StoreDefinition } from "../stores/store.ts";
 
 const manifestName = "cluster.json";
+const passwordName = "cluster-password";
 const diskPattern = /^(n\d+\.disk(\.next)?|synced-n\d+)$/;
 /** The version of the manifest and of the disk files. */
 const fileFormatVersion = 1;
@@ -141,8 +143,13 @@ export class ClusterData {
 
   /** Creates the empty disk of a node's successor, and then records that the node will never run again. */
   retireNode(id: string, successor: string): void {
-    closeSync(openSync(join(this.folder, `${successor}.disk`), "a"));
+    closeSync(openSync(join(this.folder, `${successor}.disk`), "a", 0o600));
     this.save({ retired: [...(this.saved?.retired ?? []), id] });
+  }
+
+  /** Returns the password of the client ports. It lasts as long as the data, so that an application can keep it. */
+  loadPassword(): string {
+    return loadSecret(join(this.folder, passwordName));
   }
 
   /** Returns the lines that tell the user where the data is. */
@@ -191,9 +198,10 @@ export class ClusterData {
   beginRun(store: StoreDefinition, count: number, variant: string | undefined): void {
     if (!this.saved) {
       // With the disks created first, a missing one always means that it has been lost.
-      for (let i = 1; i <= count; i++) closeSync(openSync(join(this.folder, `n${i}.disk`), "a"));
+      for (let i = 1; i <= count; i++) closeSync(openSync(join(this.folder, `n${i}.disk`), "a", 0o600));
       this.saved = { format: getFormat(store), slug: store.slug, count, variant, runCount: 0, markers: [] };
     }
+    for (const name of this.listDisks()) makePrivate(join(this.folder, name));
     this.save({ runCount: this.saved.runCount + 1 });
   }
 
@@ -214,7 +222,7 @@ export class ClusterData {
       throw new UsageError(
         `The data in ${displayPath(this.folder)} belongs to ${this.saved.slug}, so it was not erased.`,
       );
-    const paths = [manifestName, ...this.listDisks()]
+    const paths = [manifestName, passwordName, ...this.listDisks()]
       .map((name) => join(this.folder, name))
       .filter(existsSync);
     for (const path of paths) removePath(path);

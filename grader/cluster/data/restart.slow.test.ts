@@ -10,6 +10,7 @@ import { fullMigration } from "#suites/18-from-one-node-to-many/store/operator.t
 import { createTestFolder } from "#support/test-folder.ts";
 import { connect, runSql } from "../test-cluster.ts";
 import { ClusterProcess, clientsAreServed } from "../test-process.ts";
+import { createClusterCodec, HttpConnection } from "../workload/http-client.ts";
 
 const isFull = inject("tier") === "full";
 const pollOptions = { timeout: 120_000, interval: 100 };
@@ -18,15 +19,15 @@ const pollOptions = { timeout: 120_000, interval: 100 };
 async function start(chapter: string, folder: string, ...flags: string[]) {
   const terminal = new ClusterProcess(chapter, `--data=${folder}`, ...flags);
   await terminal.waitForOutput(/Type help/);
-  const port = Number(/ -p (\d+)/.exec(terminal.output)![1]);
-  const url = `http://127.0.0.1:${port}/x`;
-  const read = async () => (await (await fetch(url)).text()).trim();
-  const write = async () => expect((await fetch(url, { method: "PUT", body: "7" })).ok).toBe(true);
+  const { port, password } = terminal;
+  const client = new HttpConnection(createClusterCodec(password), [port]);
+  const read = () => client.request({ type: "get", key: "x" });
+  const write = async () => expect(await client.request({ type: "put", key: "x", value: "7" })).toEqual({});
   return {
     terminal,
     port,
     write: () => vi.waitFor(write, pollOptions),
-    expectValue: () => expect.poll(read, pollOptions).toBe("7"),
+    expectValue: () => expect.poll(read, pollOptions).toEqual({ answer: "7" }),
   };
 }
 
@@ -36,7 +37,7 @@ async function quit(terminal: ClusterProcess): Promise<void> {
 }
 
 test.each(isFull ? ["04", "05", "12", "13", "18"] : ["13"])(
-  "chapter %s keeps its keys after Ctrl+C, and the checker accepts the old values",
+  "chapter %s keeps its keys and its password after Ctrl+C, and the checker accepts the old values",
   async (chapter) => {
     const folder = createTestFolder();
     const first = await start(chapter, folder);
@@ -50,6 +51,7 @@ test.each(isFull ? ["04", "05", "12", "13", "18"] : ["13"])(
     await first.terminal.exitCode();
     const { terminal, expectValue } = await start(chapter, folder);
     await expectValue();
+    expect(terminal.password).toBe(first.terminal.password);
     terminal.type("load 9");
     await terminal.waitForStatus(clientsAreServed);
     await quit(terminal);
@@ -148,8 +150,13 @@ const unexplainedBalancesSql = `SELECT id FROM accounts a WHERE balance <> 100
   + (SELECT count(*) FROM transfers WHERE target = a.id) - (SELECT count(*) FROM transfers WHERE source = a.id)`;
 
 /** Makes transfers until the connection is lost, and adds the ledger row of each acknowledged one to `acknowledged`. */
-async function transferUntilKilled(port: number, random: Stream, acknowledged: string[]): Promise<void> {
-  const client = await connect(port).catch(() => undefined);
+async function transferUntilKilled(
+  port: number,
+  password: string,
+  random: Stream,
+  acknowledged: string[],
+): Promise<void> {
+  const client = await connect(port, password).catch(() => undefined);
   while (client) {
     const source = 1 + random.int(accountCount);
     const target = 1 + random.int(accountCount);
@@ -198,7 +205,7 @@ test.for(campaigns)(
     const changes: RegExp[] = [];
     for (let round = 0; ; round++) {
       const { terminal, port } = await start(chapter, folder, ...flags);
-      const client = await connect(port);
+      const client = await connect(port, terminal.password);
       if (round === 0) await client.query(setupSql);
       const query = (sql: string) =>
         vi.waitFor(() => client.query({ text: sql, rowMode: "array" }), pollOptions);
@@ -221,7 +228,9 @@ test.for(campaigns)(
       }
       const count = acknowledged.length;
       const firstPort = port - (port % 10) + 1;
-      const clients = [0, 1, 2].map((i) => transferUntilKilled(firstPort + i, random, acknowledged));
+      const clients = [0, 1, 2].map((i) =>
+        transferUntilKilled(firstPort + i, terminal.password, random, acknowledged),
+      );
       await vi.waitUntil(() => acknowledged.length >= count + 5, pollOptions);
       // These pauses only choose the moment of the kill.
       await pause(random.int(1_000));

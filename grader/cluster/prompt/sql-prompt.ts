@@ -127,6 +127,7 @@ export class SqlPrompt {
       host: loopback,
       port: supervisor.clientPorts[id],
       user: "workbook",
+      password: supervisor.password,
       database: "postgres",
       ssl: false,
       connectionTimeoutMillis: timeoutMs,

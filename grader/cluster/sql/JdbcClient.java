@@ -1,10 +1,15 @@
 import java.math.BigDecimal;
 import java.sql.*;
 
-/** Exercises the SQL front end through JDBC, and prints what clients.slow.test.ts checks. The argument is a node's port. */
+/** Exercises the SQL front end through JDBC, and prints what clients.slow.test.ts checks. The argument is the URL that the cluster prints. */
 public class JdbcClient {
   public static void main(String[] args) throws SQLException {
-    String url = "jdbc:postgresql://127.0.0.1:" + args[0] + "/postgres?user=ann";
+    String url = args[0];
+    try {
+      DriverManager.getConnection(url.replaceAll("[?].*", ""));
+    } catch (SQLException withoutPassword) {
+      System.out.println(withoutPassword.getSQLState());
+    }
     Connection first = DriverManager.getConnection(url);
     Connection second = DriverManager.getConnection(url);
     first.createStatement().execute("CREATE TABLE jdbc (id INT PRIMARY KEY, balance DECIMAL)");

@@ -12,7 +12,7 @@ beforeAll(async () => {
 afterAll(() => cluster.close());
 
 test("a table that is too large for one transaction can be altered, indexed, renamed and dropped", async () => {
-  const client = await connect(cluster.clientPorts.n1);
+  const client = await connect(cluster.clientPorts.n1, cluster.password);
   await client.query("CREATE TABLE big (id INT PRIMARY KEY)");
   await client.query(`INSERT INTO big SELECT generate_series(1, ${maxWrittenRows})`);
   await client.query("INSERT INTO big VALUES (0)");
@@ -25,7 +25,7 @@ test("a table that is too large for one transaction can be altered, indexed, ren
 });
 
 test("a script of 10,000 statements is run, and not stopped by the engine's deadline", async () => {
-  const client = await connect(cluster.clientPorts.n1);
+  const client = await connect(cluster.clientPorts.n1, cluster.password);
   await client.query("CREATE TABLE script (id INT)");
   const insert = "INSERT INTO script SELECT generate_series(1, 600);";
   expect(await runSql(client, insert.repeat(10_000))).toBe("54000");
@@ -33,7 +33,7 @@ test("a script of 10,000 statements is run, and not stopped by the engine's dead
 
 test("pgbench's own data exceeds the limit, and its default script runs on less", async ({ skip }) => {
   skip(explainMissingPostgres() !== undefined && !process.env.CI, "install PostgreSQL to run it");
-  const client = await connect(cluster.clientPorts.n1);
+  const client = await connect(cluster.clientPorts.n1, cluster.password);
   await expect(runPostgresClient(cluster, "pgbench", "-i")).rejects.toThrow("at most 1,000 rows");
   await runPostgresClient(cluster, "pgbench", "-i", "-I", "dtp");
   await client.query("INSERT INTO pgbench_branches VALUES (1, 0)");

@@ -5,11 +5,12 @@ import { setTimeout as pause } from "node:timers/promises";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { withTempFolder } from "#engine/course/temp-folder.ts";
-import { explainMissingPostgres } from "#labs/postgres/binaries.ts";
+import { explainMissingPostgres, findBinaries } from "#labs/postgres/binaries.ts";
 import { registerTransactions } from "#lib/check";
 import { failed, History, type LogRow } from "#lib/history";
 import { store as sqlStore } from "#suites/14-distributed-sql/store/index.ts";
 import { readOutput } from "#support/subprocess.ts";
+import { listSqlClients } from "../api/client-commands.ts";
 import { loopback } from "../peer-links.ts";
 import type { Supervisor } from "../supervisor.ts";
 import { connect, runPostgresClient, runSql, startCluster, waitUntilReady } from "../test-cluster.ts";
@@ -26,7 +27,7 @@ let client: pg.Client;
 
 beforeAll(async () => {
   cluster = await startCluster(sqlStore);
-  client = await connect(cluster.clientPorts.n1);
+  client = await connect(cluster.clientPorts.n1, cluster.password);
   await client.query(`CREATE TABLE users (user_id BIGINT PRIMARY KEY, name TEXT, balance DECIMAL);
     INSERT INTO users VALUES (12345, 'Alice', 100), (1, 'Bob', 100), (2, 'Alice', 100)`);
 });
@@ -37,7 +38,7 @@ test("the version that clients are told is the engine's", async () => {
 });
 
 test("a point query reads one shard, and a scan reads all of them", async () => {
-  const traced = await connect(cluster.clientPorts.n2);
+  const traced = await connect(cluster.clientPorts.n2, cluster.password);
   const notices: string[] = [];
   traced.on("notice", ({ message = "" }) => notices.push(message.replace(/.*: /, "")));
   await traced.query("SET workbook.trace = on");
@@ -49,7 +50,7 @@ test("a point query reads one shard, and a scan reads all of them", async () => 
 });
 
 test("an update of an unconstrained column needs only its row, and its commit is traced", async () => {
-  const traced = await connect(cluster.clientPorts.n2);
+  const traced = await connect(cluster.clientPorts.n2, cluster.password);
   await traced.query(`CREATE TABLE tree (id INT PRIMARY KEY, parent INT REFERENCES tree, name TEXT UNIQUE, n INT);
     CREATE VIEW swapped AS SELECT id, name AS n FROM tree; INSERT INTO tree VALUES (1, 2, 'a', 0), (2, 1, 'b', 0)`);
   const notices: string[] = [];
@@ -118,7 +119,13 @@ test.each([
 
 test("applies or rejects the settings in a connection's options", async () => {
   const open = async (options: string) => {
-    const configured = new pg.Client({ host: loopback, port: cluster.clientPorts.n1, user: "ann", options });
+    const configured = new pg.Client({
+      host: loopback,
+      port: cluster.clientPorts.n1,
+      user: "ann",
+      password: cluster.password,
+      options,
+    });
     await configured.connect();
     return await runSql(configured, "SET timezone = UTC; RESET timezone; SHOW timezone").finally(() =>
       configured.end(),
@@ -130,7 +137,7 @@ test("applies or rejects the settings in a connection's options", async () => {
 
 test("each session sees its own user, database, connection and isolation level", async () => {
   const port = cluster.clientPorts.n2;
-  const other = await connect(`postgres://postgres@${loopback}:${port}/postgres`);
+  const other = await connect(`postgres://postgres:${cluster.password}@${loopback}:${port}/postgres`);
   const names = "SELECT current_user, session_user, current_database(), current_setting('is_superuser')";
   expect(await runSql(other, names)).toBe("postgres,postgres,postgres,off");
   expect(await runSql(client, names)).toBe("ann,ann,ann,off");
@@ -140,13 +147,17 @@ test("each session sees its own user, database, connection and isolation level",
   const level = "SELECT current_setting('transaction_isolation')";
   expect(await runSql(other, `BEGIN ISOLATION LEVEL REPEATABLE READ; ${level}`)).toBe("repeatable read");
   expect(await runSql(client, level)).toBe("serializable");
-  await expect(connect(`postgres://ann@${loopback}:${port}/nosuchdb`)).rejects.toMatchObject({
+  await expect(
+    connect(`postgres://ann:${cluster.password}@${loopback}:${port}/nosuchdb`),
+  ).rejects.toMatchObject({
     code: "3D000",
   });
 });
 
 test("DDL that names its database is replayed for a client that knows it by another name", async () => {
-  const other = await connect(`postgres://bob@${loopback}:${cluster.clientPorts.n1}/postgres`);
+  const other = await connect(
+    `postgres://bob:${cluster.password}@${loopback}:${cluster.clientPorts.n1}/postgres`,
+  );
   await other.query("CREATE TABLE postgres.public.qualified (id INT)");
   // SHOW reads no catalog, so the engine takes this client's names before it has seen the new table.
   await client.query("SHOW timezone");
@@ -187,8 +198,21 @@ async function exchangeBytes(...parts: Buffer[]): Promise<string> {
   return Buffer.concat(await socket.toArray()).toString("latin1");
 }
 
+const anonymousStartup = Buffer.concat([encodeInt32(9), encodeInt32(3 << 16), encodeString("")]);
+
+test("runs nothing for a client that skips the password or gets it wrong", async () => {
+  const drop = encodeMessage("Q", encodeString("DROP TABLE users"));
+  const right = encodeMessage("p", encodeString(cluster.password));
+  expect(await exchangeBytes(anonymousStartup, drop)).toContain("C28P01");
+  for (const guess of ["", cluster.password.slice(1), `${cluster.password}0`]) {
+    const wrong = encodeMessage("p", encodeString(guess));
+    expect(await exchangeBytes(anonymousStartup, wrong, right, drop)).toContain("C28P01");
+  }
+  expect(await runSql(client, "SELECT count(*) FROM users")).toBe("3");
+});
+
 test("answers malformed messages with an error", async () => {
-  const startup = Buffer.concat([encodeInt32(9), encodeInt32(3 << 16), encodeString("")]);
+  const startup = Buffer.concat([anonymousStartup, encodeMessage("p", encodeString(cluster.password))]);
   const terminate = encodeMessage("X");
   expect(await exchangeBytes(encodeInt32(2))).toContain("C08P01");
   expect(await exchangeBytes(startup, Buffer.from("Q"), encodeInt32(100e6))).toContain("C54000");
@@ -202,7 +226,7 @@ test("answers malformed messages with an error", async () => {
 });
 
 test("canceling a runaway query leaves another session's transaction intact", async () => {
-  const other = await connect(cluster.clientPorts.n2);
+  const other = await connect(cluster.clientPorts.n2, cluster.password);
   await other.query("BEGIN; CREATE TABLE kept (id INT PRIMARY KEY); INSERT INTO kept VALUES (1)");
   const { processID, secretKey } = client as unknown as { processID: number; secretKey: number };
   let queued: Promise<string> | undefined;
@@ -242,6 +266,14 @@ if (missingPostgres !== undefined) console.log(`Skipping psql and pgbench: ${mis
 
 describe.skipIf(missingPostgres !== undefined && !process.env.CI)("PostgreSQL's own clients", () => {
   const runClient = (program: string, ...args: string[]) => runPostgresClient(cluster, program, ...args);
+
+  test("the printed command connects, and is refused without its password", async () => {
+    const [command] = listSqlClients(cluster.clientPorts.n1!, cluster.password);
+    const env = { PATH: `${findBinaries(undefined).folder}:${process.env.PATH}` };
+    const run = (line: string) => readOutput("sh", ["-c", `${line} -XAtw -c "SELECT 6 * 7"`], { env });
+    expect(await run(command!)).toBe("42\n");
+    await expect(run(command!.replace(cluster.password, ""))).rejects.toThrow("no password supplied");
+  });
 
   test("psql lists and describes tables", async () => {
     const output = await runClient(
@@ -310,9 +342,11 @@ test("JDBC runs batches, binary parameters, cursors and metadata queries, and se
   skip,
 }) => {
   skip(!existsSync(jdbcDriver) && !process.env.CI, "install a JDK and libpostgresql-jdbc-java to run it");
-  const args = ["-cp", jdbcDriver, join(import.meta.dirname, "JdbcClient.java"), `${cluster.clientPorts.n1}`];
+  const [url] = /jdbc:\S+/.exec(listSqlClients(cluster.clientPorts.n1!, cluster.password).join("\n"))!;
+  const args = ["-cp", jdbcDriver, join(import.meta.dirname, "JdbcClient.java"), url];
   const stdout = await readOutput("java", args);
   expect(stdout.trim().split("\n")).toEqual([
+    "08004",
     "10",
     "101.50",
     "id int4",
@@ -325,7 +359,7 @@ test("JDBC runs batches, binary parameters, cursors and metadata queries, and se
 
 test("interactive transfers are strictly serializable when nodes are killed during COMMIT", async () => {
   const violations: string[] = [];
-  const workload = await createBankWorkload(Object.values(cluster.clientPorts), (reason) =>
+  const workload = await createBankWorkload(Object.values(cluster.clientPorts), cluster.password, (reason) =>
     violations.push(reason),
   );
   let onCommit: ((port: number) => void) | undefined;
@@ -371,7 +405,9 @@ test("interactive transfers are strictly serializable when nodes are killed duri
   await Promise.all(clients);
   spy.mockRestore();
   expect(violations).toEqual([]);
-  expect(await runSql(await connect(cluster.clientPorts.n1), "SELECT sum(balance) FROM bank")).toBe("600");
+  expect(
+    await runSql(await connect(cluster.clientPorts.n1, cluster.password), "SELECT sum(balance) FROM bank"),
+  ).toBe("600");
   const history = History.of(log);
   expect(history.operations.map(({ outcome }) => outcome)).toEqual(expect.arrayContaining(["ok", "info"]));
   expect(registerTransactions(history.operations, "strict-serializable")).toMatchObject({ ok: true });

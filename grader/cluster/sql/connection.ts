@@ -1,6 +1,7 @@
 import { randomInt } from "node:crypto";
 import type { Socket } from "node:net";
-import { keysOnlyMessage, type RequestExecutor } from "../api/store-client.ts";
+import { isSameSecret } from "#support/secrets.ts";
+import { keysOnlyMessage, passwordAdvice, type RequestExecutor } from "../api/store-client.ts";
 import {
   createEngineCaller,
   type EngineTransport,
@@ -25,6 +26,8 @@ import {
 
 const startupCodes = { cancel: 80_877_102, ssl: 80_877_103, gssEncryption: 80_877_104, version3: 3 << 16 };
 
+const authenticationCodes = { ok: 0, cleartextPassword: 3 };
+
 /** The fixed settings that every client is told about when it connects. */
 const serverParameters = {
   server_version: serverVersion,
@@ -41,12 +44,20 @@ interface PendingCopy extends PromiseWithResolvers<Buffer> {
   byteCount: number;
 }
 
+/** What a client asks for when it connects. */
+interface StartupParameters {
+  readonly user: string;
+  readonly database: string;
+  readonly setStatements: readonly string[];
+}
+
 /** This process's connections, by the secret key that a cancel request must present. */
 const connections = new Map<number, PostgresConnection>();
 
 /** Serves one client of PostgreSQL's protocol: frames its messages, and handles startup and cancellation. */
 export class PostgresConnection {
   readonly #socket: Socket;
+  readonly #password: string;
   readonly #execute: RequestExecutor;
   readonly #engine: EngineTransport | undefined;
   readonly #secretKey = randomInt(2 ** 31);
@@ -54,12 +65,20 @@ export class PostgresConnection {
   #input = Buffer.alloc(0);
   #batch: Buffer[] = [];
   #queue: Promise<void> = Promise.resolve();
+  /** The client's startup message, once it has been asked for the password. */
+  #startup: StartupParameters | undefined;
   #protocol: QueryProtocol | undefined;
   #copy: PendingCopy | undefined;
 
   /** Without an engine, the client is told that the store has no SQL. */
-  constructor(socket: Socket, execute: RequestExecutor, engine: EngineTransport | undefined) {
+  constructor(
+    socket: Socket,
+    password: string,
+    execute: RequestExecutor,
+    engine: EngineTransport | undefined,
+  ) {
     this.#socket = socket;
+    this.#password = password;
     this.#execute = execute;
     this.#engine = engine;
     connections.set(this.#secretKey, this);
@@ -72,6 +91,7 @@ export class PostgresConnection {
     try {
       for (let message = this.#takeMessage(); message; message = this.#takeMessage()) {
         if (this.#protocol) this.#receive(message, this.#protocol);
+        else if (this.#startup) this.#logIn(message, this.#startup);
         else this.#start(message);
       }
     } catch (error) {
@@ -81,7 +101,7 @@ export class PostgresConnection {
 
   #takeMessage(): Buffer | undefined {
     // Startup messages have no type.
-    const lengthOffset = this.#protocol ? 1 : 0;
+    const lengthOffset = this.#startup ? 1 : 0;
     if (this.#input.length < lengthOffset + 4 || !this.#socket.writable) return undefined;
     const length = this.#input.readInt32BE(lengthOffset);
     if (this.#protocol && length > maxTransferBytes) throw createLimitError("messageBytes");
@@ -155,11 +175,18 @@ export class PostgresConnection {
     if (!this.#engine) throw SqlError.create("08004", keysOnlyMessage);
     if (code !== startupCodes.version3)
       this.#socket.write(encodeMessage("v", encodeInt32(startupCodes.version3), encodeInt32(0)));
-    const { setStatements, ...names } = readStartupParameters(reader);
+    this.#startup = readStartupParameters(reader);
+    // Only an administrator can read the loopback interface's traffic, so SCRAM would add little.
+    this.#socket.write(encodeMessage("R", encodeInt32(authenticationCodes.cleartextPassword)));
+  }
+
+  #logIn(message: Buffer, { setStatements, ...names }: StartupParameters): void {
+    if (getType(message) !== "p" || !isSameSecret(new MessageReader(message).readString(), this.#password))
+      throw SqlError.create("28P01", `password authentication failed: ${passwordAdvice}`);
     const { remotePort: clientPort = 0, localPort: serverPort = 0 } = this.#socket;
     // Sessions share a process, but each needs an ID of its own.
     const client: SqlClientIdentity = { ...names, processId: randomInt(1, 2 ** 31), clientPort, serverPort };
-    const engine = this.#engine;
+    const engine = this.#engine!;
     const callEngine = createEngineCaller((request) => engine(request, this.#cancellation.signal));
     const session = new SqlSession(callEngine, this.#execute, client);
     this.#protocol = new QueryProtocol(session, callEngine, (responses) => this.#readCopyData(responses));
@@ -169,9 +196,8 @@ export class PostgresConnection {
         ([name, value]) => encodeParameter(name, value),
       );
       const key = encodeMessage("K", encodeInt32(client.processId), encodeInt32(this.#secretKey));
-      this.#socket.write(
-        Buffer.concat([encodeMessage("R", encodeInt32(0)), ...parameters, key, ...session.reportReady()]),
-      );
+      const ok = encodeMessage("R", encodeInt32(authenticationCodes.ok));
+      this.#socket.write(Buffer.concat([ok, ...parameters, key, ...session.reportReady()]));
     });
   }
 
@@ -188,7 +214,7 @@ export class PostgresConnection {
 }
 
 /** Reads a startup message. Its settings, including `-c name=value` in `options`, become SET statements. */
-function readStartupParameters(reader: MessageReader) {
+function readStartupParameters(reader: MessageReader): StartupParameters {
   const settings: (readonly [name: string, value: string])[] = [];
   const names = { user: "", database: "" };
   for (let name = reader.readString(); name !== ""; name = reader.readString()) {
@@ -205,7 +231,7 @@ function readStartupParameters(reader: MessageReader) {
   }
   const user = names.user || "postgres";
   const database = names.database || user;
-  // There is no authentication, so any name will do, except those that PostgreSQL uses itself.
+  // A cluster has one password, so any name will do, except those that PostgreSQL uses itself.
   if (/^(pg_|template[01]$)/.test(user))
     throw SqlError.create("28000", `the user name "${user}" is reserved`);
   // Clients ask for a database named after the user unless they are told otherwise, so that name is an alias.

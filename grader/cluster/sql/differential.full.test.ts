@@ -102,7 +102,10 @@ describe.skipIf(missing !== undefined && !process.env.CI)("compared with Postgre
   beforeAll(async () => {
     server = createManagedServers(undefined, ["db"]);
     [cluster] = await Promise.all([startCluster(sqlStore), server.open()]);
-    [ours, theirs] = await Promise.all([connect(cluster.clientPorts.n1), connect(server.getUrl("db"))]);
+    [ours, theirs] = await Promise.all([
+      connect(cluster.clientPorts.n1, cluster.password),
+      connect(server.getUrl("db")),
+    ]);
     await theirs.query("SET default_transaction_isolation = serializable");
   });
   afterAll(() => Promise.all([cluster?.close(), server?.close()]));

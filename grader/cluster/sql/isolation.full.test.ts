@@ -83,7 +83,7 @@ const schedules = {
 } satisfies { readonly [anomaly: string]: Schedule };
 
 async function openSessions(cluster: Supervisor): Promise<[Session, Session, Session]> {
-  const clients = await Promise.all(Object.values(cluster.clientPorts).map(connect));
+  const clients = await Promise.all(Object.values(cluster.clientPorts).map((port) => connect(port, cluster.password)));
   return clients.map((client) => (sql: string) => runSql(client, sql)) as [Session, Session, Session];
 }
 

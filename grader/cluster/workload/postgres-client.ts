@@ -22,11 +22,18 @@ const retryDelayMs = 200;
 /** A client that uses the `pg` driver, and reconnects to the next node after any error but a conflict. */
 class PostgresConnection implements StoreConnection {
   readonly #nextPort: () => number;
+  readonly #password: string;
   readonly #onViolation: (reason: string) => void;
   #client: pg.Client | undefined;
 
-  constructor(ports: readonly number[], onViolation: (reason: string) => void, clientIndex = 0) {
+  constructor(
+    ports: readonly number[],
+    password: string,
+    onViolation: (reason: string) => void,
+    clientIndex = 0,
+  ) {
     this.#nextPort = cyclePorts(ports, clientIndex);
+    this.#password = password;
     this.#onViolation = onViolation;
   }
 
@@ -90,6 +97,7 @@ class PostgresConnection implements StoreConnection {
       host: loopback,
       port,
       user: "workbook",
+      password: this.#password,
       connectionTimeoutMillis: 2_500,
       query_timeout: timeoutMs,
     });
@@ -112,10 +120,11 @@ class PostgresConnection implements StoreConnection {
  */
 export async function createBankWorkload(
   ports: readonly number[],
+  password: string,
   onViolation: (reason: string) => void,
   setupTimeoutMs = 60_000,
 ): Promise<ClientWorkload> {
-  const connection = new PostgresConnection(ports, onViolation);
+  const connection = new PostgresConnection(ports, password, onViolation);
   const endMs = performance.now() + setupTimeoutMs;
   // Retrying is safe, because these statements leave an existing table or account unchanged.
   for (const sql of bankSetupSql) {
@@ -131,7 +140,7 @@ export async function createBankWorkload(
   connection.close();
   const random = new Stream(Date.now(), "bank");
   return {
-    connect: (clientIndex) => new PostgresConnection(ports, onViolation, clientIndex),
+    connect: (clientIndex) => new PostgresConnection(ports, password, onViolation, clientIndex),
     next: (ref) => nextTransaction(ref, random),
     keys: accounts,
     getWrittenKeys: (input) =>

@@ -11,6 +11,7 @@ type Reply = { readonly answer: string | null } | { readonly error: string } | u
 /** A minimal Redis Cluster client, which follows MOVED redirects to the node that serves a key. */
 export class RedisConnection implements StoreConnection {
   readonly #ports: readonly number[];
+  readonly #password: string;
   readonly #nextPort: () => number;
   #port: number;
   /** The open sockets by port. They are kept because a sharded store redirects most requests. */
@@ -18,8 +19,9 @@ export class RedisConnection implements StoreConnection {
   #buffer = "";
   #resolveRequest: (reply: Reply) => void = () => {};
 
-  constructor(ports: readonly number[], clientIndex = 0) {
+  constructor(ports: readonly number[], password: string, clientIndex = 0) {
     this.#ports = ports;
+    this.#password = password;
     this.#nextPort = cyclePorts(ports, clientIndex);
     this.#port = this.#nextPort();
   }
@@ -56,7 +58,7 @@ export class RedisConnection implements StoreConnection {
     return outcome;
   }
 
-  /** Connects to the current node if necessary. Returns false on failure, in which case nothing has been sent. */
+  /** Logs in to the current node if necessary. Returns false on failure, in which case no request has been sent. */
   async #open(): Promise<boolean> {
     if (this.#socket?.readyState === "open") return true;
     const socket = connect({ port: this.#port, host: loopback, noDelay: true });
@@ -70,7 +72,8 @@ export class RedisConnection implements StoreConnection {
     this.#sockets.set(this.#port, socket);
     socket.on("close", () => this.#socket === socket && this.#resolveRequest(undefined));
     socket.on("data", (bytes) => this.#onData(bytes.toString("latin1")));
-    return true;
+    const reply = await this.#send(["AUTH", this.#password]);
+    return reply !== undefined && "answer" in reply;
   }
 
   async #send(args: readonly string[]): Promise<Reply> {

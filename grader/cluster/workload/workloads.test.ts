@@ -13,7 +13,8 @@ async function startRefusingNodes() {
   for (const id of ["n1", "n2", "n3"]) {
     const server = createServer((socket) => {
       socket.on("error", () => {});
-      socket.once("data", () => {
+      socket.on("data", (bytes) => {
+        if (bytes.includes("AUTH")) return void socket.write("+OK\r\n");
         contacted.push(id);
         socket.write("-CLUSTERDOWN\r\n");
       });
@@ -22,7 +23,10 @@ async function startRefusingNodes() {
     await once(server.listen(0, loopback), "listening");
     ports[id] = (server.address() as AddressInfo).port;
   }
-  return { contacted, workload: await createWorkload(raftStore, ports, () => {}) };
+  return {
+    contacted,
+    workload: await createWorkload(raftStore, { clientPorts: ports, password: "secret" }, () => {}),
+  };
 }
 
 test("clients are spread evenly over the nodes", async () => {

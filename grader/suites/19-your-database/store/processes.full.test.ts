@@ -23,11 +23,11 @@ test("a leader that was replaced while it was paused stops being shown as one", 
 
 test("a transaction of the maximum size survives the loss of a leader", async () => {
   const length = Math.floor(maxWrittenBytes / maxWrittenRows) - 20;
-  const writer = await connect(cluster.clientPorts.n1);
+  const writer = await connect(cluster.clientPorts.n1, cluster.password);
   await writer.query("CREATE TABLE big (id INT PRIMARY KEY, v TEXT)");
   await writer.query(`INSERT INTO big SELECT generate_series(1, ${maxWrittenRows}), repeat('x', ${length})`);
   const killed = cluster.leader!;
   await cluster.kill(killed);
-  const reader = await connect(cluster.clientPorts[killed === "n2" ? "n3" : "n2"]);
+  const reader = await connect(cluster.clientPorts[killed === "n2" ? "n3" : "n2"], cluster.password);
   expect(await runSql(reader, "SELECT sum(length(v)) FROM big")).toBe(String(maxWrittenRows * length));
 });

@@ -1,0 +1,71 @@
+/*
+ * Keeps the other users of this machine out of the book's server, which writes code that the learner will run. As in Jupyter,
+ * the printed address carries a key, and the browser that opens it gets a cookie.
+ */
+
+import { hash } from "node:crypto";
+import { mkdirSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import type { Connect, Plugin } from "vite";
+import { statePath } from "#engine/course/paths.ts";
+import { createSecret, isSameSecret, loadSecret } from "#support/secrets.ts";
+
+/** Browsers keep no cookie for longer than 400 days. */
+const cookieSeconds = 400 * 24 * 60 * 60;
+
+/** The login of one workbook. Its key is saved, so that bookmarks and open pages work after a restart. */
+export class BookLogin {
+  readonly key: string;
+  /** The name and value of the cookie. Every port of a host gets the same cookies, so each workbook has its own name. */
+  readonly cookie: string;
+  #singleUseKey: string | undefined;
+
+  constructor(root: string) {
+    mkdirSync(statePath(root), { recursive: true });
+    this.key = loadSecret(statePath(root, "book-key"));
+    this.cookie = `workbook-${hash("sha256", this.key).slice(0, 8)}=${this.key}`;
+  }
+
+  /** Returns a key for the browser's command line, which other users can list for as long as the browser runs. */
+  createSingleUseKey(): string {
+    this.#singleUseKey = createSecret();
+    return this.#singleUseKey;
+  }
+
+  /** Creates the plugin that refuses strangers. It must come before those that serve anything. */
+  createPlugin(): Plugin {
+    return {
+      name: "workbook:login",
+      configureServer: ({ middlewares, httpServer }) => {
+        middlewares.use(this.#requireLogin);
+        httpServer?.prependListener("upgrade", (request, socket) => {
+          if (!this.#hasCookie(request)) socket.destroy();
+        });
+      },
+    };
+  }
+
+  readonly #requireLogin: Connect.NextHandleFunction = (request, response, next) => {
+    const [, key] = /^\/\?key=(\w+)$/.exec(request.url ?? "") ?? [];
+    const isAllowed = (key !== undefined && this.#redeem(key)) || this.#hasCookie(request);
+    if (!isAllowed) {
+      response.writeHead(401, { "content-type": "text/plain; charset=utf-8" });
+      return void response.end("Open the whole address that npm start printed, including its key.\n");
+    }
+    if (key === undefined) return next();
+    const cookie = `${this.cookie}; Max-Age=${cookieSeconds}; Path=/; HttpOnly; SameSite=Lax`;
+    // The redirect takes the key out of the address bar.
+    response.writeHead(303, { "set-cookie": cookie, location: "/" }).end();
+  };
+
+  #redeem(key: string): boolean {
+    if (this.#singleUseKey === undefined || !isSameSecret(key, this.#singleUseKey))
+      return isSameSecret(key, this.key);
+    this.#singleUseKey = undefined;
+    return true;
+  }
+
+  #hasCookie({ headers }: IncomingMessage): boolean {
+    return (headers.cookie ?? "").split(/; */).some((cookie) => isSameSecret(cookie, this.cookie));
+  }
+}
