@@ -9,7 +9,7 @@ import { createUnsupportedError, quoteLiteral } from "./wire.ts";
 export interface TableUses {
   readonly reads: readonly { readonly table: EngineTable; readonly lookups: TableAccess["lookups"] }[];
   readonly writes: readonly { readonly table: EngineTable; readonly isDelete: boolean }[];
-  readonly locksReads: boolean;
+  readonly locksRows: boolean;
   readonly isUpsert: boolean;
 }
 
@@ -59,7 +59,7 @@ export function findTableUses(
         isDelete: fields.get("operation") === deleteOperation,
       })),
     ),
-    locksReads: plan.some(({ type }) => type === "LOCKROWS"),
+    locksRows: plan.some(({ type }) => type === "LOCKROWS"),
     isUpsert: modifications.some((fields) => fields.get("onConflictAction") !== noConflictAction),
   };
 }
@@ -72,7 +72,7 @@ export function findAccesses(
   const accesses = new Map<EngineTable, TableAccess>();
   const writable = new Set<EngineTable>();
   const checkedKeys: ForeignKey[] = [];
-  let { locksReads } = uses;
+  let locksReads = uses.locksRows;
   const addAccess = (table: EngineTable, lookups: TableAccess["lookups"], isWritten: boolean) => {
     const earlier = accesses.get(table) ?? { lookups: [], isWritten: false };
     accesses.set(table, {
@@ -102,6 +102,7 @@ export function findAccesses(
     writable: [...writable].map(toTableSchema),
     checkedKeys,
     locksReads,
+    locksRows: uses.locksRows,
     isUpsert: uses.isUpsert,
   };
 }

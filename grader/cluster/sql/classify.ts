@@ -40,8 +40,7 @@ const hints: { readonly [node: string]: string } = {
   CreateTableAsStmt: "Use CREATE TABLE, and then INSERT … SELECT.",
   CreateSeqStmt: "Use a SERIAL or identity column.",
   PrepareStmt: "Use your driver's prepared statements.",
-  LockStmt:
-    "Nothing blocks here. Use SELECT … FOR UPDATE, which makes COMMIT fail on a conflict if the transaction also writes.",
+  LockStmt: "Nothing blocks here. Use SELECT … FOR UPDATE, which makes COMMIT fail on a conflict.",
 };
 const defaultHint =
   "It supports SELECT, INSERT, UPDATE, DELETE, MERGE, COPY, " +

@@ -127,6 +127,8 @@ export interface AccessPlan {
   readonly schemas?: { readonly before: string; readonly after: string };
   /** Whether DDL, an exclusion constraint or FOR UPDATE depends on rows that are only read, which must be locked at any level. */
   readonly locksReads: boolean;
+  /** Whether the statement has a locking clause, such as FOR UPDATE or FOR SHARE. */
+  readonly locksRows: boolean;
   /** Whether the statement has an ON CONFLICT clause. */
   readonly isUpsert: boolean;
   /** The length of the catalog that the plan is valid for. */

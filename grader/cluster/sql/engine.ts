@@ -237,7 +237,7 @@ export class SqlEngine implements EngineMethods {
     const [oid] = this.#postgres.query(`SELECT ${quoteLiteral(name)}::regclass::oid`).flat();
     const table = tables.find((candidate) => candidate.oid === oid);
     if (!table) throw createUnsupportedError("COPY into anything but a table");
-    return { reads: [], writes: [{ table, isDelete: false }], locksReads: false, isUpsert: false };
+    return { reads: [], writes: [{ table, isDelete: false }], locksRows: false, isUpsert: false };
   }
 
   #explain(query: BoundQuery): PlanNode[] {
@@ -299,6 +299,7 @@ export class SqlEngine implements EngineMethods {
       change: affected.find(({ change }) => change)?.change,
       schemas: { before: oldSchema, after: hashSchema() },
       locksReads: true,
+      locksRows: false,
       isUpsert: false,
     };
   }

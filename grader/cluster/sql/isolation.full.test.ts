@@ -83,7 +83,9 @@ const schedules = {
 } satisfies { readonly [anomaly: string]: Schedule };
 
 async function openSessions(cluster: Supervisor): Promise<[Session, Session, Session]> {
-  const clients = await Promise.all(Object.values(cluster.clientPorts).map((port) => connect(port, cluster.password)));
+  const clients = await Promise.all(
+    Object.values(cluster.clientPorts).map((port) => connect(port, cluster.password)),
+  );
   return clients.map((client) => (sql: string) => runSql(client, sql)) as [Session, Session, Session];
 }
 
@@ -146,6 +148,7 @@ describe("with the solution", () => {
       "SELECT v FROM o WHERE id = 1 FOR UPDATE; INSERT INTO o VALUES (2, 2)",
       "UPDATE o SET v = 3 WHERE id = 1",
     ],
+    ["FOR UPDATE alone", "SELECT v FROM o WHERE id = 1 FOR UPDATE", "UPDATE o SET v = 3 WHERE id = 1"],
     ["concurrent DDL", "CREATE TABLE c (id INT PRIMARY KEY)", "CREATE TABLE c (id TEXT PRIMARY KEY)"],
   ])("%s fails to commit, even at REPEATABLE READ", async (_name, first, concurrent) => {
     const [a, b] = await openSessions(cluster);
