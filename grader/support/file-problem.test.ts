@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { describeFileProblem } from "./file-problem.ts";
+import { quoteWord } from "./quote-word.ts";
 import { createTestFolder } from "./test-folder.ts";
 
 function createWorkbook() {
@@ -32,7 +33,9 @@ test.skipIf(process.platform === "win32")(
     const { workbook, path } = createWorkbook();
     const getuid = vi.spyOn(process, "getuid").mockReturnValue(54_321);
     onTestFinished(() => getuid.mockRestore());
-    expect(describeFileProblem({ code: "EACCES", path }, workbook)).toContain(`chown -R 54321 "${workbook}"`);
+    expect(describeFileProblem({ code: "EACCES", path }, workbook)).toContain(
+      `chown -R 54321 ${quoteWord(workbook)}`,
+    );
     expect(describeFileProblem({ code: "EACCES", path }, createTestFolder())).toMatch(
       /Use another location, or change its permissions\.$/,
     );

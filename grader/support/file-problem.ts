@@ -2,6 +2,7 @@ import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve, sep } from "node:path";
 import { describeFullDisk } from "./full-disk.ts";
+import { quoteWord } from "./quote-word.ts";
 
 const projectRoot = join(import.meta.dirname, "../..");
 
@@ -59,7 +60,7 @@ function suggestCure(path: string, code: string, workbook: string): string {
   if (isInWorkbook && userId !== undefined && statSync(path).uid !== userId)
     return (
       "It belongs to another user, perhaps because a command was run with sudo. Copy the workbook to a folder of your own, " +
-      `or take ownership of it: sudo chown -R ${userId} "${workbook}"`
+      `or take ownership of it: sudo chown -R ${userId} ${quoteWord(workbook)}`
     );
   if (!isInWorkbook) return "Use another location, or change its permissions.";
   // Windows also refuses a file that is open elsewhere, and its ransomware protection guards folders such as Documents.

@@ -1,12 +1,12 @@
 /* Makes a new workbook from the package that npx has installed. */
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { basename, dirname, join, relative, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve, sep } from "node:path";
 import { bookArchiveFile } from "#engine/course/book-archive.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
-import { quoteWord } from "#engine/course/format-command.ts";
 import { describeFileProblem } from "#support/file-problem.ts";
 import { isFolder } from "#support/files.ts";
+import { quoteWord } from "#support/quote-word.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { type CourseRelease, readUnpackedRelease } from "./read-folder.ts";
 import { formatRecord, recordFile } from "./record.ts";
@@ -27,6 +27,10 @@ export function runCreate(packageFolder: string, args: readonly string[]): numbe
           "If it has spaces, put it in double quotes.",
       );
     const folder = resolve(name);
+    if (folder.split(sep).includes("node_modules"))
+      throw new UsageError(
+        "Node won't run TypeScript below a folder named node_modules, so name a folder elsewhere.",
+      );
     const release = readUnpackedRelease(packageFolder, "the package");
     const record = formatRecord(release.files, findGitUrl(packageFolder));
     const isEmpty = !existsSync(folder) || (isFolder(folder) && listVisible(folder).length === 0);

@@ -235,6 +235,16 @@ describe("a workbook that npx made", () => {
     return [runCreate(pack(join(cache, "node_modules/workbook"), files), args), lines.join("\n")];
   }
 
+  test("isn't made below a folder named node_modules, where it couldn't run", () => {
+    const root = join(createFolder(), "node_modules/workbook");
+    const [status, output] = create(getPackedRelease(1, false), "file:a.tgz", root);
+    expect([status, output, existsSync(root)]).toEqual([
+      2,
+      expect.stringContaining("name a folder elsewhere"),
+      false,
+    ]);
+  });
+
   test.each([
     ["the course", false, "npm start"],
     ["a handout without a book", true, "npm run grade"],

@@ -1,9 +1,10 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { transformSync } from "rolldown/utils";
 import { expect, test } from "vitest";
 import { folders, projectRoot } from "#engine/course/paths.ts";
 import { runProcessSync } from "#support/subprocess.ts";
+import { createTestFolder } from "#support/test-folder.ts";
 
 const read = (path: string) => readFileSync(join(projectRoot, path), "utf8");
 const { engines, scripts } = JSON.parse(read("package.json"));
@@ -74,4 +75,26 @@ test.each(entryPoints)("%s refuses a Node that can't run TypeScript in one sente
     cwd: projectRoot,
   });
   expect([status, stderr]).toEqual([2, expect.stringMatching(/^This Node .* TypeScript .*nodejs\.org\.\n$/)]);
+});
+
+test.each(["--no-strip-types", "--no-experimental-strip-types"])(
+  "a command names %s in NODE_OPTIONS",
+  (flag) => {
+    const env = { ...process.env, NODE_OPTIONS: `--no-warnings ${flag}` };
+    const { status, stderr } = runProcessSync(process.execPath, ["grader/cli.mjs", "path"], {
+      cwd: projectRoot,
+      env,
+    });
+    expect([status, stderr]).toEqual([
+      2,
+      expect.stringMatching(`^.* remove ${flag} from .* NODE_OPTIONS\\.\n$`),
+    ]);
+  },
+);
+
+test.each(entryPoints)("%s refuses a workbook below node_modules in one sentence", (path) => {
+  const root = join(createTestFolder(), "node_modules/workbook");
+  for (const file of ["package.json", ...entryPoints]) cpSync(join(projectRoot, file), join(root, file));
+  const { status, stderr } = runProcessSync(process.execPath, [path, "path"], { cwd: root });
+  expect([status, stderr]).toEqual([2, expect.stringMatching(/^.* named node_modules, so move .*\n$/)]);
 });

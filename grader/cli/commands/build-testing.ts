@@ -1,5 +1,7 @@
 import { mkdirSync } from "node:fs";
+import { sep } from "node:path";
 import { projectRoot, statePath } from "#engine/course/paths.ts";
+import { quoteWord } from "#support/quote-word.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { buildPackage } from "#testing/build-package.ts";
 import { parseArguments } from "../args.ts";
@@ -14,7 +16,7 @@ export async function command(args: string[]): Promise<number> {
   mkdirSync(folder, { recursive: true });
   const path = await buildPackage(folder, npmScript);
   console.log(
-    `The package is ready. To use it, run this in your own project:\n\n  npm install --save-dev "${path.replaceAll("\\", "/")}"`,
+    `The package is ready. To use it, run this in your own project:\n\n  npm install --save-dev ${quoteWord(path.replaceAll(sep, "/"))}`,
   );
   return 0;
 }

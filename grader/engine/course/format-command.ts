@@ -1,3 +1,5 @@
+import { quoteWord } from "#support/quote-word.ts";
+
 /**
  * The flags that npm has too. If PowerShell drops the `--` before one of them, npm keeps no usable record of it, so
  * they need a quoted `"--"`, which every shell passes on.
@@ -12,15 +14,10 @@ export const npmOwnedFlags: readonly string[] = ["help", "json", "save"];
  * formatCommand("grade", ["05", "--against=my code"]); // npm run grade 05 -- --against="my code"
  */
 export function formatCommand(command: string, args: readonly string[]): string {
-  const positionals = args.filter((arg) => !arg.startsWith("--")).map(quoteWord);
+  const positionals = args.filter((arg) => !arg.startsWith("--")).map((arg) => quoteWord(arg));
   const flags = args.filter((arg) => arg.startsWith("--"));
   const needsQuotes = flags.some((flag) => npmOwnedFlags.includes(flag.slice(2).replace(/=.*/s, "")));
   const separator = flags.length === 0 ? [] : [needsQuotes ? '"--"' : "--"];
-  const quotedFlags = flags.map((flag) => flag.replace(/(?<==).*/s, quoteWord));
+  const quotedFlags = flags.map((flag) => flag.replace(/(?<==).*/s, (value) => quoteWord(value)));
   return ["npm run", command, ...positionals, ...separator, ...quotedFlags].join(" ");
-}
-
-/** Quotes a word if necessary. Double quotes are the only kind that cmd.exe understands. */
-export function quoteWord(word: string): string {
-  return /^[\w./:=+-]+$/.test(word) ? word : `"${word}"`;
 }

@@ -125,7 +125,7 @@ test("chapter 20 finds the bug in redlock as printed, and its fork passes", ({ s
 test("the package installs in an empty folder, and runs the asynchronous example under both runners", () => {
   const project = createTestFolder();
   const printed = readOutputSync("npm", ["run", "build:testing"], { cwd: projectRoot });
-  const [, tarball = ""] = /npm install --save-dev "(.+)"/.exec(printed) ?? [];
+  const [, tarball = ""] = /npm install --save-dev "?([^"\n]+)/.exec(printed) ?? [];
   const runNpm = (...args: string[]) => readOutputSync("npm", args, { cwd: project });
   runNpm("init", "--yes");
   runNpm("install", "--save-dev", tarball, "--prefer-offline", "--no-audit", "--no-fund");
