@@ -12,6 +12,7 @@ import { loadStoreChapters } from "./load-chapters.ts";
 import { loadStore } from "./stores/registry.ts";
 import { connect, runSql } from "./test-cluster.ts";
 import { ClusterProcess, clientsAreServed, listChildren } from "./test-process.ts";
+import { createClusterCodec, HttpConnection } from "./workload/http-client.ts";
 
 test("stays available and linearizable when the leader is killed", async () => {
   const terminal = new ClusterProcess("12");
@@ -172,13 +173,13 @@ test.runIf(inject("tier") === "full")("a range that splits under a lock survives
 test("a migration survives a gateway crash, after which the old store can be shut down", async () => {
   const terminal = new ClusterProcess("18");
   await terminal.waitForOutput(/Type help/);
-  const url = `http://127.0.0.1:${/-p (\d+)/.exec(terminal.output)?.[1]}/x`;
-  await expect.poll(async () => (await fetch(url, { method: "PUT", body: "7" })).ok).toBe(true);
+  const connectOverHttp = () => new HttpConnection(createClusterCodec(terminal.password), [terminal.port]);
+  await expect.poll(() => connectOverHttp().request({ type: "put", key: "x", value: "7" })).toEqual({});
   terminal.type("load 2", "kill n3", ...fullMigration, "start n3");
   await terminal.waitForOutput(/"cutover newOnly" is complete/);
   terminal.type("kill n1");
   await terminal.waitForOutput(/wrote every key again, .* after the loss of n1/);
-  expect((await (await fetch(url)).text()).trim()).toBe("7");
+  expect(await connectOverHttp().request({ type: "get", key: "x" })).toEqual({ answer: "7" });
   terminal.type("quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toContain("Valid: ");
