@@ -1,6 +1,7 @@
 /* Each system here is broken, or its test is too weak to tell. None may pass in silence. */
 
 import { pbkdf2, pbkdf2Sync } from "node:crypto";
+import { unwatchFile, watch, watchFile } from "node:fs";
 import { setTimeout as setRealTimeout } from "node:timers";
 import { describe, expect, test, vi } from "vitest";
 import {
@@ -203,6 +204,12 @@ describe.each(
     ["used await or then", () => Promise.resolve().then(() => {})],
     ["called process.nextTick", () => process.nextTick(() => {})],
     ["set a real timer", () => setRealTimeout(() => {})],
+    ["watched a real file", () => watch(import.meta.filename).close()],
+    [
+      "watched a real file",
+      () => watchFile(import.meta.filename, () => {}) && unwatchFile(import.meta.filename),
+    ],
+    ["opened a MessagePort", () => new MessageChannel().port1.close()],
     ["called an asynchronous function of node:crypto", () => pbkdf2("a", "b", 1, 8, "sha256", () => {})],
   ])("rejects a handler that %s", (text, leaveWork) => {
     expect(() => attempt(electWith(leaveWork))).toThrow(new RegExp(`${text}[^]*loadNodes`));

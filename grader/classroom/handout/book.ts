@@ -10,7 +10,7 @@ import { assertNoLeaksInBook, collectSecretLines, isSolutionNote, type SecretLin
 import { listOmittedLayers, readOmittedProtocols } from "./omitted-layers.ts";
 import type { HandoutOptions } from "./options.ts";
 import { withScratchFolder } from "./scratch-folder.ts";
-import { removeDeadLinks } from "./strip-text.ts";
+import { removeDeadLinks, stripSpeakerNotes } from "./strip-text.ts";
 
 /**
  * Builds a handout's book and packs it into one file. Returns undefined for `--suites none`, because the book's
@@ -69,5 +69,6 @@ function collectSources(root: string, chapters: readonly string[]): Map<string, 
       sources.set(`${folders.exercises}/${slug}/${name}`, text);
   for (const [path, text] of sources)
     if (/^chapters\/[\w-]+\.md$/.test(path)) sources.set(path, removeDeadLinks(path, String(text), sources));
+    else if (/^chapters\/lectures\/.*\.md$/.test(path)) sources.set(path, stripSpeakerNotes(String(text)));
   return sources;
 }

@@ -8,6 +8,12 @@ export function stripChapter(chapter: string, hasBook: boolean): string {
   return hasBook ? text : replaceLiveFigures(text, ({ image }) => image);
 }
 
+/** Removes the speaker's notes from slides, apart from the times that begin them. Marpit's directives are comments too, and stay. */
+export function stripSpeakerNotes(slides: string): string {
+  const note = /<!--(?!\s*_?[a-z][a-zA-Z]*: )\s*(\d+ minutes?\.)?.*?-->/gs;
+  return slides.replace(note, (_, time) => (time ? `<!-- ${time} -->` : ""));
+}
+
 /** Replaces each link whose target isn't in `tree` with its label. */
 export function removeDeadLinks(path: string, text: string, tree: ReadonlyMap<string, unknown>): string {
   return text.replace(/\[([^\]]+)\]\(([\w./-]+)(#[^)]*)?\)/g, (link, label: string, target: string) => {
