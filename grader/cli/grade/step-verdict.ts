@@ -31,6 +31,14 @@ export class StepVerdict {
     return this.#footer !== undefined;
   }
 
+  /** Takes back the verdict on display, if there is one, because another is about to be explained. Returns the lines that say so. */
+  withdraw(): string[] {
+    if (!this.isShown) return [];
+    this.#footer = undefined;
+    setStatus("");
+    return ["The earlier steps have now run too, and they change the verdict:"];
+  }
+
   /** Returns those of some lines that the verdict didn't end with. */
   omitShown(lines: readonly string[]): string[] {
     return lines.filter((line) => !this.#footer?.includes(line));

@@ -121,7 +121,11 @@ export class WatchRun {
         if (isTerminal() && getLastingText(result)) this.#header = formatRecheck(result);
       },
       onProgress: (progress) => this.#showProgress(progress),
-      onNextPart: (verdict) => verdict.parts.some(hasPendingTests) && this.#showFailure(verdict),
+      onNextPart: (verdict) => {
+        if (!verdict.parts.some(hasPendingTests)) return;
+        if (this.#step.isShown) this.#header = this.#step.withdraw();
+        this.#showFailure(verdict);
+      },
       onLayerCheck: async (_layerPart, verdict, part) => {
         if (isTerminal())
           this.#show([await session.diagnose(verdict, part)], "checking the earlier chapters");

@@ -4,7 +4,7 @@
  */
 import type { RunSettings } from "../testkit/context/settings.ts";
 import { formatSeconds, type ResourceLimits } from "./limits.ts";
-import type { PartResults } from "./score.ts";
+import { isRepeatableOutcome, type PartResults } from "./score.ts";
 import type { TestOutcome, WorkerJournal } from "./worker/journal.ts";
 
 /**
@@ -81,8 +81,12 @@ export class SuiteAttempts {
   /** Whether the worker died or was killed during a test in the last attempt. */
   hasHung = false;
 
-  constructor(name: string) {
+  /** The outcomes of its independent tests, which a later run of the same code with the same seeds needn't repeat. */
+  readonly knownOutcomes: Map<string, TestOutcome>;
+
+  constructor(name: string, knownOutcomes = new Map<string, TestOutcome>()) {
     this.name = name;
+    this.knownOutcomes = knownOutcomes;
   }
 
   get finishedTests(): string[] {
@@ -103,10 +107,14 @@ export class SuiteAttempts {
   }
 
   /** Adds the results of an attempt that has ended. */
-  addJournal({ outcomes, output, omittedLines, done }: WorkerJournal): void {
+  addJournal({ outcomes, independentTests, output, omittedLines, done }: WorkerJournal): void {
     this.unloadableFile = undefined;
     this.hasHung = false;
-    for (const [name, outcome] of outcomes) this.outcomes.set(name, outcome);
+    for (const [name, outcome] of outcomes) {
+      this.outcomes.set(name, outcome);
+      if (independentTests.includes(name) && isRepeatableOutcome(outcome))
+        this.knownOutcomes.set(name, outcome);
+    }
     if (this.printed.output.length === 0) this.printed = { output, omittedLines };
     if (done) this.isUnfinished = false;
   }

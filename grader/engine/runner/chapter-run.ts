@@ -85,6 +85,7 @@ export class ChapterRun {
       ...attemptSettings,
       journalFolder: folder,
       finishedTests: Object.fromEntries(suites.map((suite) => [suite.name, suite.finishedTests])),
+      knownOutcomes: Object.fromEntries(suites.map((suite) => [suite.name, [...suite.knownOutcomes]])),
     };
     // Later parts have longer fuzz runs. Starting them first keeps both cores busy until the end.
     const names = suites.map(({ name }) => name).reverse();

@@ -30,7 +30,7 @@ import {
   scorePart,
 } from "./score.ts";
 import type { SeedKey } from "./seed-key.ts";
-import { type SavedSuite, SuiteRun } from "./suite-run.ts";
+import { type SavedSuite, type SuiteMemory, SuiteRun } from "./suite-run.ts";
 import type { TaskReference, TaskResult } from "./task.ts";
 import type { WorkerJournal } from "./worker/journal.ts";
 import { readTaskOutput } from "./worker/task-output.ts";
@@ -78,6 +78,10 @@ export interface GradeOptions extends WorkOptions {
   readonly onlyTest?: string;
   /** The titles of the last tests of a part's steps. The tests after a step that fails stay pending. */
   readonly stepEnds?: readonly string[] | undefined;
+  /** The titles of tests to report as passed without running them. */
+  readonly assumedPasses?: readonly string[] | undefined;
+  /** Lets the gradings of one `compiled` with the same seeds share the outcomes of independent tests. Sandboxes ignore it. */
+  readonly memory?: Map<string, SuiteMemory> | undefined;
   /** Whether to type-check the submission while the tests run. */
   readonly types?: boolean;
   /** A call of `Grader.typeCheck` for the same overlay that has begun already, and is used instead. */
@@ -217,7 +221,11 @@ export class Grader {
     const { limits = getDefaultLimits(runs, pool.isSandboxed) } = options;
     const rubric = await loadRubricWithTodos(this.root, chapter);
     const parts = options.parts?.map((name) => findPart(rubric, name)) ?? rubric.parts;
-    const suites = parts.map(({ part }) => new SuiteRun(part));
+    const memory = pool.isSandboxed ? undefined : options.memory;
+    const suites = parts.map(
+      ({ part }) =>
+        new SuiteRun(part, memory?.getOrInsert(part, { knownOutcomes: new Map(), usedExports: new Set() })),
+    );
     const submission = options.compiled ?? (await this.compile(chapter, overlay));
     return await this.#withRunFolder(async (folder) => {
       const checking =
@@ -234,6 +242,7 @@ export class Grader {
         stopAtFirstFailure,
         onlyTest: options.onlyTest,
         stepEnds: options.stepEnds,
+        assumedPasses: options.assumedPasses,
       };
       const { signal, onResults } = options;
       const onJournal = onResults && createJournalListener(parts, suites, submission, onResults);
@@ -266,7 +275,7 @@ export class Grader {
     const { pool, submission, suites } = run;
     const { seed, seedKey, runs, onlyTest, stopAtFirstFailure, stepEnds } = run.settings;
     // A seed key means that a class's marks are at stake.
-    if (!cache || seedKey !== undefined) {
+    if (!cache || seedKey !== undefined || run.settings.assumedPasses) {
       await onStart?.();
       return await this.#run(run);
     }
@@ -390,7 +399,7 @@ function createJournalListener(
 }
 
 /** Returns the type errors of each graded part, and those in files that belong to no part. */
-function groupTypeErrors(
+export function groupTypeErrors(
   rubric: Rubric,
   parts: readonly PartRubric[],
   { files }: CompiledSubmission,

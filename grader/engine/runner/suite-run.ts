@@ -29,6 +29,13 @@ export interface SavedSuite extends Pick<PartResults, "output" | "omittedLines">
   readonly usedExports: readonly string[];
 }
 
+/** What the runs of a suite have found about one version of the code, with one set of seeds. */
+export interface SuiteMemory {
+  readonly knownOutcomes: Map<string, TestOutcome>;
+  /** The exports that those tests used, on which a result that includes their outcomes depends too. */
+  readonly usedExports: Set<string>;
+}
+
 /** The attempts at a suite in a pool, whose processes the machine may kill, and whose results are cross-checked and cached. */
 export class SuiteRun extends SuiteAttempts {
   /** The exports of the submission that the suite accessed. They are known only if its first attempt finished. */
@@ -41,6 +48,12 @@ export class SuiteRun extends SuiteAttempts {
   #attempts = 0;
   #killCount = 0;
   #crashCount = 0;
+  readonly #earlierExports: Set<string>;
+
+  constructor(name: string, memory?: SuiteMemory) {
+    super(name, memory?.knownOutcomes);
+    this.#earlierExports = memory?.usedExports ?? new Set();
+  }
 
   /** Describes the deaths that a rerun has shown not to be the submission's fault. */
   listIncidents(): string[] {
@@ -80,7 +93,8 @@ export class SuiteRun extends SuiteAttempts {
     const kill = attempt.kills.get(this.name);
     this.needsRerun = false;
     if (!kill && !attempt.isPastDeadline && this.#discardIfUnexplained(attempt, journal)) return;
-    this.usedExports = ++this.#attempts === 1 ? result?.usedExports : undefined;
+    for (const name of result?.usedExports ?? []) this.#earlierExports.add(name);
+    this.usedExports = ++this.#attempts === 1 && result ? [...this.#earlierExports] : undefined;
     if (!journal) {
       const isOutOfTime =
         attempt.isPastDeadline ||
@@ -92,6 +106,8 @@ export class SuiteRun extends SuiteAttempts {
     this.addJournal(journal);
     if (journal.done) this.#onCompleted(attempt, result);
     else this.#onWorkerDied(attempt, journal, kill, result);
+    // A worker that died hasn't said which exports it used, and an uncaught error can't be traced to one test.
+    if (!result || attempt.result.uncaughtErrors.length > 0) this.knownOutcomes.clear();
   }
 
   /**

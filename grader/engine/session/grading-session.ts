@@ -21,7 +21,7 @@ import { defaultSeed } from "../testkit/context/settings.ts";
 import { blameLayers } from "./blame-layers.ts";
 import { canExplainEarly, hasSameFailures, listStepEnds } from "./failing-step.ts";
 import { createLayerExperiments } from "./layer-experiments.ts";
-import { type RecheckResult, recheckBlockingTest } from "./recheck-step.ts";
+import { predictFailingStep, type RecheckResult, recheckBlockingTest } from "./recheck-step.ts";
 import { isNextTask, substituteFailingLayers } from "./substitute-layers.ts";
 import type { GradingWorkers } from "./workers.ts";
 
@@ -51,6 +51,9 @@ export interface GradingSessionOptions {
   /**
    * Awaited with the explained verdict on the first part, as soon as one of its steps has failed. The later tests are
    * pending, so it has no points. They run once this has returned. Without it, every test runs first.
+   *
+   * If the step failed last time too, the earlier ones are only assumed to pass. Should they change the verdict, this is
+   * called again.
    */
   readonly onFailingStep?: ((verdict: ChapterVerdict) => unknown) | undefined;
   /** Awaited before a part of a layer runs its tests because of `part`, which can take a minute. */
@@ -79,68 +82,88 @@ export class GradingSession {
    * a failing step of the first part to `onFailingStep`.
    */
   async runTests(chapter: Rubric, parts: readonly PartRubric[]): Promise<ChapterVerdict> {
-    const onResults = await this.#recheck(parts);
+    const recheck = await this.#recheck(parts);
+    const onResults = this.#createListener(recheck);
     const names = parts.map(({ part }) => part);
     const stepEnds = this.#options.onFailingStep && parts[0] ? listStepEnds(chapter, parts[0]) : [];
     if (stepEnds.length === 0) return await this.#workers.grade(names, onResults);
 
     const current = names.slice(0, 1);
     const others = names.slice(1);
-    let verdict = await this.#workers.grade(current, onResults, stepEnds);
-    const part = verdict.parts[0] as PartVerdict;
+    const expected =
+      recheck?.part === current[0] && recheck
+        ? await predictFailingStep(recheck, stepEnds, this.#workers)
+        : undefined;
+    let shown = expected && (await this.#explainStep(scoreChapter(chapter, [expected], [])));
+    const listen = () => (shown ? this.#keepShowing(shown) : onResults);
+    let verdict = await this.#workers.grade(current, listen(), stepEnds);
+    const stopped = verdict.parts[0] as PartVerdict;
     // Unless a step has stopped that run, it was one of every test.
-    if (hasPendingTests(part))
-      verdict = canExplainEarly(part)
-        ? await this.#explainAndRunAll(verdict, part)
-        : await this.#workers.grade(current, onResults);
+    if (hasPendingTests(stopped)) {
+      const isNews = !shown || !hasSameFailures(shown, stopped) || stopped.output.length > 0;
+      if (isNews && canExplainEarly(stopped)) shown = await this.#explainStep(verdict);
+      verdict = await this.#workers.grade(current, listen());
+    }
+    if (shown) {
+      const scored = verdict.parts[0] as PartVerdict;
+      // The diagnosis is already known. Without it even for a moment, the reader would lose their place in the run.
+      if (hasSameFailures(shown, scored)) verdict = await this.diagnose(verdict, scored);
+      const { rubric } = scored;
+      this.#options.onProgress?.({ rubric, outcomes: listEndedTests(scored), verdict: verdict.parts[0] });
+    }
     if (others.length === 0) return verdict;
     return mergeVerdicts(chapter, [verdict, await this.#workers.grade(others, onResults)]);
   }
 
-  /** Explains the step at which a run stopped, and then runs every test of its part. The result keeps that explanation. */
-  async #explainAndRunAll(stopped: ChapterVerdict, part: PartVerdict): Promise<ChapterVerdict> {
-    const { onFailingStep, onNextPart, onProgress } = this.#options;
-    const { rubric } = part;
-    onNextPart?.(stopped, rubric.part);
-    const explained = await this.diagnose(stopped, part);
+  /** Explains the step at which a run stopped to the listener, and returns its part with that explanation. */
+  async #explainStep(stopped: ChapterVerdict): Promise<PartVerdict> {
+    const { onFailingStep, onNextPart } = this.#options;
+    const part = stopped.parts[0] as PartVerdict;
+    const diagnosing = this.diagnose(stopped, part);
+    // It is awaited only after the type checker, and a rejection until then would end the process.
+    diagnosing.catch(() => {});
+    const addTypeErrors = async (verdict: ChapterVerdict) =>
+      (await this.#workers.addTypeErrors?.(verdict)) ?? verdict;
+    onNextPart?.(await addTypeErrors(stopped), part.rubric.part);
+    const explained = await addTypeErrors(await diagnosing);
     await onFailingStep?.(explained);
-    const outcomes = listEndedTests(part);
-    const showProgress = (later: PartProgress["outcomes"], running?: string) =>
-      onProgress?.({
-        rubric,
-        outcomes: new Map([...outcomes, ...later]),
-        running,
-        verdict: explained.parts[0],
-      });
-    showProgress(new Map());
-    // Resuming would give the later tests a fresh instance of the code, and so perhaps other points than in a class.
-    const whole = await this.#workers.grade([rubric.part], (_, results, running) =>
-      showProgress(results.outcomes, running),
-    );
-    const scored = whole.parts[0] as PartVerdict;
-    // The diagnosis is already known. Without it even for a moment, the reader would lose their place in the run.
-    const final = hasSameFailures(part, scored) ? await this.diagnose(whole, scored) : whole;
-    onProgress?.({ rubric, outcomes: listEndedTests(scored), verdict: final.parts[0] });
-    return final;
+    return explained.parts[0] as PartVerdict;
   }
 
-  /** Runs the step that held up one of these parts, if any. Returns the listener that reports their progress from then on. */
-  async #recheck(parts: readonly PartRubric[]): Promise<ResultsListener | undefined> {
+  /** Returns a listener that reports a part's progress together with the verdict that is on display. */
+  #keepShowing(verdict: PartVerdict): ResultsListener {
+    const report = (outcomes: PartProgress["outcomes"], running?: string) =>
+      this.#options.onProgress?.({
+        rubric: verdict.rubric,
+        outcomes: new Map([...listEndedTests(verdict), ...omitPending(outcomes)]),
+        running,
+        verdict,
+      });
+    report(new Map());
+    return (_, { outcomes }, running) => report(outcomes, running);
+  }
+
+  /** Runs the step that held up one of these parts, if any. */
+  async #recheck(parts: readonly PartRubric[]): Promise<RecheckResult | undefined> {
     const { blockingTest, onRecheck, onProgress } = this.#options;
     // An update of the course may have removed the test.
     const blocked = parts.find(
       ({ part, tests }) => part === blockingTest?.part && tests.includes(blockingTest.test),
     );
-    const recheck =
-      blockingTest && blocked && (await recheckBlockingTest(blocked, blockingTest, this.#workers));
-    if (blocked && recheck) {
-      onRecheck?.(recheck);
-      onProgress?.({ rubric: blocked, outcomes: new Map(), verdict: recheck.verdict });
-    }
+    if (!blockingTest || !blocked) return undefined;
+    const recheck = await recheckBlockingTest(blocked, blockingTest, this.#workers);
+    onRecheck?.(recheck);
+    onProgress?.({ rubric: blocked, outcomes: new Map(), verdict: recheck.verdict });
+    return recheck;
+  }
+
+  /** Returns the listener that reports the parts' progress after a recheck. */
+  #createListener(recheck: RecheckResult | undefined): ResultsListener | undefined {
+    const { onProgress } = this.#options;
     if (!onProgress) return undefined;
     return (rubric, results, running) => {
-      const early = rubric.part === blocked?.part ? recheck : undefined;
-      const ended = new Map([...results.outcomes].filter(([, { status }]) => status !== "pending"));
+      const early = rubric.part === recheck?.part ? recheck : undefined;
+      const ended = omitPending(results.outcomes);
       // An outcome of the recheck stands in until its test has run again.
       const outcomes = new Map([...(early?.outcomes ?? []), ...ended]);
       const verdict = rubric.tests.every((test) => ended.has(test))
@@ -226,7 +249,9 @@ function replacePart(verdict: ChapterVerdict, part: PartVerdict): ChapterVerdict
 }
 
 function listEndedTests({ tests }: PartVerdict): Map<string, TestOutcome> {
-  return new Map(
-    tests.filter(({ status }) => status !== "pending").map(({ name, outcome }) => [name, outcome]),
-  );
+  return omitPending(new Map(tests.map(({ name, outcome }) => [name, outcome])));
+}
+
+function omitPending(outcomes: PartProgress["outcomes"]): Map<string, TestOutcome> {
+  return new Map([...outcomes].filter(([, { status }]) => status !== "pending"));
 }

@@ -5,12 +5,13 @@ import type { CompiledSubmission } from "../compiler/submission.ts";
 import { getSuiteMode } from "../course/chapters.ts";
 import type { DiagnosisRequest } from "../replay/diagnosis/request.ts";
 import { runDiagnosis } from "../replay/run-diagnosis.ts";
-import type { GradeOptions, Grader } from "../runner/grader.ts";
+import { type GradeOptions, type Grader, groupTypeErrors } from "../runner/grader.ts";
 import type { PartVerdict } from "../runner/score.ts";
 import type { SeedKey } from "../runner/seed-key.ts";
+import type { SuiteMemory } from "../runner/suite-run.ts";
 import { defaultRuns, defaultSeed } from "../testkit/context/settings.ts";
 import { GradingSession, type GradingSessionOptions } from "./grading-session.ts";
-import type { GradingWorkers, PartTrial } from "./workers.ts";
+import { type GradingWorkers, isAsGraded, type PartTrial } from "./workers.ts";
 
 /** A submission, and how to grade it. Trials can decide points, so they use the same seeds, runs and cache. */
 export interface ProcessWorkerOptions extends Omit<GradeOptions, "parts"> {
@@ -49,16 +50,24 @@ export function createProcessWorkers(grader: Grader, options: ProcessWorkerOptio
     compiled ??= await grader.compile(options.chapter, overlay);
     return compiled;
   };
-  const runTrial = createTrialRunner(grader, options, compileOnce);
+  const memory = new Map<string, SuiteMemory>();
+  const runTrial = createTrialRunner(grader, { ...options, memory }, compileOnce);
   return {
     async grade(parts, onResults, stepEnds) {
       startTypeCheck();
       const compiled = await compileOnce();
-      return await grader.grade({ ...options, compiled, typeChecking, parts, onResults, stepEnds });
+      return await grader.grade({ ...options, compiled, memory, typeChecking, parts, onResults, stepEnds });
     },
     runTrial(trial) {
       startTypeCheck();
       return runTrial(trial);
+    },
+    async addTypeErrors(verdict) {
+      const rubrics = verdict.parts.map(({ rubric }) => rubric);
+      const diagnostics = (await typeChecking) ?? [];
+      const { byPart, others } = groupTypeErrors(verdict.rubric, rubrics, await compileOnce(), diagnostics);
+      const parts = verdict.parts.map((part, i) => ({ ...part, typeErrors: byPart[i] ?? [] }));
+      return { ...verdict, parts, typeErrors: others };
     },
     diagnose(request) {
       postponeRanking?.(request);
@@ -95,8 +104,9 @@ function createTrialRunner(
   };
   const run = async (trial: PartTrial, inputs: GradeOptions) => {
     const onStart = () => Promise.all([trial.onStart?.(), options.onExperiment?.(trial.part)]);
-    const request = { ...inputs, cache, signal, onStart };
-    if (trial.onlyTest !== undefined || trial.stopAtFirstFailure)
+    const memory = isAsGraded(trial) ? options.memory : undefined;
+    const request = { ...inputs, memory, cache, signal, onStart };
+    if (trial.onlyTest !== undefined || trial.stopAtFirstFailure || trial.assumedPasses)
       return await grader.tryPart(trial.part, request);
     return (await grader.grade(request)).parts[0] as PartVerdict;
   };

@@ -1,12 +1,19 @@
 /*
- * Answers "did my edit work?" before a part is graded, by running what held up its last verdict. The verdict then runs
- * every test in its usual place, on a fresh instance of the code, so points never depend on what failed before.
+ * Answers "did my edit work?" before a part is graded, by running what held up its last verdict. The verdict then takes
+ * every test in its usual place, and repeats those that aren't independent, so points never depend on what failed before.
  */
 
 import { getStepNumber, listSteps, type PartRubric } from "../course/rubric.ts";
 import type { BlockingTest } from "../replay/blocking-test.ts";
-import { isLoadError, type PartVerdict, scoreCurrentStep } from "../runner/score.ts";
+import {
+  findCurrentStep,
+  isLoadError,
+  isRepeatableOutcome,
+  type PartVerdict,
+  scoreCurrentStep,
+} from "../runner/score.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
+import { canExplainEarly } from "./failing-step.ts";
 import type { GradingWorkers } from "./workers.ts";
 
 /** The result of {@link recheckBlockingTest}. */
@@ -53,6 +60,25 @@ export async function recheckBlockingTest(
   const outcome = outcomes.get(blockingTest.test);
   const text = outcome && !blockingTest.isUnwritten ? formatRecheck(blockingTest, outcome) : undefined;
   return { part, outcomes, text, isFixed: outcome?.status === "passed", verdict };
+}
+
+/**
+ * Runs the rest of a step that has failed its recheck. Returns the verdict at which a run will stop if the earlier steps still
+ * pass, as they did last time, or undefined if that verdict can't be explained yet.
+ */
+export async function predictFailingStep(
+  { part, verdict }: RecheckResult,
+  stepEnds: readonly string[],
+  workers: Pick<GradingWorkers, "runTrial">,
+): Promise<PartVerdict | undefined> {
+  const tests = verdict?.status === "failed" ? findCurrentStep(verdict)?.tests : undefined;
+  if (!verdict || !tests?.some((test) => stepEnds.includes(test))) return undefined;
+  const titles = verdict.rubric.tests;
+  const assumedPasses = titles.slice(0, titles.indexOf(tests[0] as string));
+  const trial = await workers.runTrial({ part, stepEnds, assumedPasses });
+  // A verdict quotes the first lines that the code printed, which the earlier steps would have supplied.
+  if (!trial || trial.output.length > 0 || !canExplainEarly(trial)) return undefined;
+  return trial.tests.every(({ outcome }) => isRepeatableOutcome(outcome)) ? trial : undefined;
 }
 
 /** Returns the sentence to keep beside the verdict. A failure that is on display needs none. */

@@ -12,8 +12,8 @@ import {
   scoreChapter,
   scorePart,
 } from "#engine/runner/score.ts";
-import { WorkerJournal } from "#engine/runner/worker/journal.ts";
-import type { GradingWorkers, PartTrial } from "#engine/session/workers.ts";
+import { type TestOutcome, WorkerJournal } from "#engine/runner/worker/journal.ts";
+import { type GradingWorkers, isAsGraded, type PartTrial } from "#engine/session/workers.ts";
 import { defaultRuns, defaultSeed, type RunSettings } from "#engine/testkit/context/settings.ts";
 import { fetchRubric, recallLayerPart, rememberLayerPart } from "./chapters.ts";
 import type { BookSubmission } from "./request.ts";
@@ -55,6 +55,8 @@ interface WorkerJob {
   readonly key: unknown;
   readonly source: SubmissionSource;
   readonly settings: RunSettings;
+  /** Whether its code and seeds are those of the grading itself, so that it can share the outcomes of independent tests. */
+  readonly isAsGraded?: boolean;
 }
 
 const defaultSettings = { seed: defaultSeed, runs: defaultRuns };
@@ -66,6 +68,7 @@ export class BrowserWorkers implements GradingWorkers {
   readonly #onRunning: ((tests: string[]) => void) | undefined;
   readonly #workers = new Set<WorkerClient>();
   #idle: { readonly key: unknown; readonly worker: WorkerClient } | undefined;
+  readonly #knownOutcomes = new Map<string, Map<string, TestOutcome>>();
   #hasRerun = false;
   isTerminated = false;
 
@@ -87,7 +90,7 @@ export class BrowserWorkers implements GradingWorkers {
     stepEnds?: readonly string[],
   ): Promise<ChapterVerdict> {
     const { rubric, source } = this.#submission;
-    const job = { key: undefined, source, settings: { ...defaultSettings, stepEnds } };
+    const job = { key: undefined, source, settings: { ...defaultSettings, stepEnds }, isAsGraded: true };
     let shouldWarmUp = this.#hasRerun;
     return this.#runParts(rubric, parts, job, (...results) => {
       // The reader has an explanation, and may well grade again before these tests end.
@@ -97,17 +100,20 @@ export class BrowserWorkers implements GradingWorkers {
     });
   }
 
-  async runTrial({ part, layer, replacedLayers, round = 0, onStart, ...selection }: PartTrial) {
+  async runTrial(trial: PartTrial) {
+    const { part, layer, replacedLayers, round = 0, onStart, ...selection } = trial;
     const { rubric, source } = layer ? await this.#fetchLayer(layer) : this.#submission;
     if (!rubric || !source) return undefined;
     await onStart?.();
     const {
       parts: [verdict],
     } = await this.#runParts(rubric, [part], {
-      // Single tests decide no points, so they may share a worker.
-      key: selection.onlyTest && `trial ${source.slug} ${replacedLayers} ${round}`,
+      // Single tests and steps decide no points, so they may share a worker.
+      key:
+        (selection.onlyTest ?? selection.assumedPasses) && `trial ${source.slug} ${replacedLayers} ${round}`,
       source: replaceLayers(source, replacedLayers),
       settings: { ...defaultSettings, ...selection, seed: defaultSeed + round },
+      isAsGraded: isAsGraded(trial),
     });
     // Any earlier, the next worker's downloads would delay those of this one's suite.
     warmUp();
@@ -161,7 +167,9 @@ export class BrowserWorkers implements GradingWorkers {
     job: WorkerJob,
     onResults?: ResultsListener,
   ): Promise<ChapterVerdict> {
-    const suites = names.map((name) => new SuiteAttempts(name));
+    const known = job.isAsGraded ? this.#knownOutcomes : undefined;
+    const suites = names.map((name) => new SuiteAttempts(name, known?.get(name)));
+    for (const { name, knownOutcomes } of suites) known?.set(name, knownOutcomes);
     let compiled: WorkerClient["compiled"] = { todos: [] };
     const getResults = (suite: SuiteAttempts, journal?: WorkerJournal): PartResults => ({
       ...suite.getResults(journal),
@@ -197,7 +205,11 @@ export class BrowserWorkers implements GradingWorkers {
     onChange: (worker: WorkerClient, journal: WorkerJournal) => void,
   ): Promise<void> {
     const journal = new WorkerJournal(suite.name);
-    const selection = { ...job.settings, finishedTests: { [suite.name]: suite.finishedTests } };
+    const selection = {
+      ...job.settings,
+      finishedTests: { [suite.name]: suite.finishedTests },
+      knownOutcomes: { [suite.name]: [...suite.knownOutcomes] },
+    };
     await this.#withWorker(job, (worker) =>
       worker.runSuite(journal, selection, testMs, () => {
         this.#onRunning?.([...this.#workers].flatMap(({ runningTest }) => runningTest ?? []));

@@ -26,7 +26,8 @@ export class Assistant {
     const { task, settings } = request;
     const { journalFolder = "", onlyTest, stopAtFirstFailure, seedKey, finishedTests, runs } = settings;
     const isPartial = onlyTest !== undefined || stopAtFirstFailure || finishedTests?.[request.suite]?.length;
-    if (task || isPartial || seedKey !== undefined) return await worker.run(request);
+    if (task || isPartial || settings.assumedPasses || seedKey !== undefined)
+      return await worker.run(request);
     const folder = join(journalFolder, "assistant");
     mkdirSync(folder, { recursive: true });
     let hasStarted = false;

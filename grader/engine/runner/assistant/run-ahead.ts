@@ -6,6 +6,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { SuiteTest } from "../worker/chapter-modules.ts";
+import { hasPrinted } from "../worker/console.ts";
 import type { TestOutcome } from "../worker/journal.ts";
 import { isStateless, runWithSharing } from "../worker/sharing.ts";
 import { runTest } from "../worker/test-outcome.ts";
@@ -31,7 +32,7 @@ export class PassExchange {
   }
 
   /** Runs the tests backward until it meets the worker, or one of them fails, prints or could depend on another. */
-  async assist(tests: readonly SuiteTest[], hasPrinted: () => boolean): Promise<void> {
+  async assist(tests: readonly SuiteTest[]): Promise<void> {
     const start = process.cpuUsage();
     for (const [index, { run }] of [...tests.entries()].reverse()) {
       // The folder is deleted once the worker has finished.

@@ -109,6 +109,11 @@ export function addOmittedLines(count: number): void {
   lineCount += count;
 }
 
+/** Returns whether the submission has logged anything since the output was last cleared. */
+export function hasPrinted(): boolean {
+  return lineCount > 0;
+}
+
 /** Returns the number of lines that were logged beyond the limit. */
 export function countOmittedLines(): number {
   return Math.max(0, lineCount - maxLines);

@@ -98,6 +98,7 @@ export type JournalEntry =
   | { readonly event: "start"; readonly test: string }
   | { readonly event: "progress"; readonly progress: string | undefined }
   | { readonly event: "end"; readonly test: string; readonly outcome: TestOutcome }
+  | { readonly event: "independent"; readonly test: string }
   | { readonly event: "output"; readonly line: string }
   | { readonly event: "more-output"; readonly count: number }
   | { readonly event: "done" };
@@ -108,6 +109,8 @@ export class WorkerJournal {
   /** The ID of the worker's process, or 0 for a Web Worker. */
   readonly pid: number;
   readonly outcomes = new Map<string, TestOutcome>();
+  /** The tests that printed nothing, and can neither have depended on another test nor affect one. */
+  readonly independentTests: string[] = [];
   /** The test that has started but not finished. */
   running: string | undefined;
   /** The latest progress report of the running test. */
@@ -136,7 +139,8 @@ export class WorkerJournal {
     } else if (entry.event === "end") {
       this.outcomes.set(entry.test, entry.outcome);
       this.running = undefined;
-    } else if (entry.event === "output") this.output.push(entry.line);
+    } else if (entry.event === "independent") this.independentTests.push(entry.test);
+    else if (entry.event === "output") this.output.push(entry.line);
     else if (entry.event === "more-output") this.omittedLines += entry.count;
     else if (entry.event === "done") this.done = true;
   }

@@ -1,15 +1,19 @@
 import type { RunSettings } from "#engine/testkit/context/settings.ts";
 import type { SuiteTest } from "./chapter-modules.ts";
-import { countOmittedLines } from "./console.ts";
+import { countOmittedLines, hasPrinted } from "./console.ts";
 import type { JournalEntry, TestOutcome } from "./journal.ts";
-import { runWithSharing } from "./sharing.ts";
+import { isStateless, runWithSharing } from "./sharing.ts";
 import { runTest } from "./test-outcome.ts";
 
 /** The settings that decide which of a suite's tests run. */
-export type TestSelection = Pick<
-  RunSettings,
-  "finishedTests" | "onlyTest" | "stopAtFirstFailure" | "stepEnds"
->;
+export interface TestSelection
+  extends Pick<
+    RunSettings,
+    "finishedTests" | "onlyTest" | "stopAtFirstFailure" | "stepEnds" | "assumedPasses"
+  > {
+  /** The outcomes of the tests that were independent in earlier runs of the same code and seeds, by suite. */
+  readonly knownOutcomes?: { readonly [suite: string]: readonly (readonly [string, TestOutcome])[] };
+}
 
 /**
  * Runs the selected tests of a suite in order, and passes the entries of its journal to `write`. A test that is left out
@@ -20,10 +24,13 @@ export type TestSelection = Pick<
 export async function runSelectedTests(
   suite: string,
   tests: readonly SuiteTest[],
-  { finishedTests, onlyTest, stopAtFirstFailure = false, stepEnds = [] }: TestSelection,
+  selection: TestSelection,
   write: (entry: JournalEntry) => void,
   takePass?: (index: number) => TestOutcome | undefined,
 ): Promise<Map<string, TestOutcome>> {
+  const { finishedTests, onlyTest, stopAtFirstFailure = false, stepEnds = [], assumedPasses } = selection;
+  // After a hang, the tests have shorter time limits than those under which the known ones ran.
+  const known = new Map(finishedTests?.[suite]?.length ? [] : selection.knownOutcomes?.[suite]);
   const outcomes = new Map<string, TestOutcome>();
   let isStopped = false;
   let haveStepsPassed = true;
@@ -33,8 +40,13 @@ export async function runSelectedTests(
       write({ event: "end", test: name, outcome: { status: "pending", message: "" } });
       continue;
     }
+    if (assumedPasses?.includes(name)) {
+      write({ event: "end", test: name, outcome: { status: "passed", message: "" } });
+      continue;
+    }
     const outcome =
       takePass?.(index) ??
+      (isStateless() ? known.get(name) : undefined) ??
       (await runWithSharing(() => {
         write({ event: "start", test: name });
         return runTest(run);
@@ -48,6 +60,7 @@ export async function runSelectedTests(
       isStopped ||= ended.some(({ status, kind }) => status === "failed" && kind !== "ModuleLoadError");
     }
     write({ event: "end", test: name, outcome });
+    if (isStateless() && !hasPrinted()) write({ event: "independent", test: name });
   }
   const count = countOmittedLines();
   if (count > 0) write({ event: "more-output", count });

@@ -18,6 +18,8 @@ export interface RunSettings {
   readonly stopAtFirstFailure?: boolean;
   /** The titles of the last tests of some steps. If the first of those steps that doesn't pass has a failure, the rest is skipped. */
   readonly stepEnds?: readonly string[] | undefined;
+  /** The titles of tests to report as passed without running them. Such a run must never decide points. */
+  readonly assumedPasses?: readonly string[] | undefined;
   /** The title of the only test to run. */
   readonly onlyTest?: string | undefined;
 }
