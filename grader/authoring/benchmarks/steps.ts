@@ -133,7 +133,8 @@ async function compareWaits(
   const samples = {
     fails: [] as number[],
     passes: [] as number[],
-    "is explained": [] as number[],
+    "is explained again": [] as number[],
+    "is first explained": [] as number[],
     whole: [] as number[],
   };
   const requireTime = (ms: number | undefined) => {
@@ -142,10 +143,12 @@ async function compareWaits(
   };
   await edit(wrong);
   for (let round = 0; round < rounds; round++) {
-    samples.fails.push(requireTime((await edit(wrong)).stepMs));
+    const again = await edit(wrong);
+    samples.fails.push(requireTime(again.stepMs));
+    samples["is explained again"].push(requireTime(again.explanationMs));
     samples.passes.push(requireTime((await edit(fixed)).stepMs));
     const { explanationMs, totalMs } = await edit(wrong);
-    samples["is explained"].push(requireTime(explanationMs));
+    samples["is first explained"].push(requireTime(explanationMs));
     samples.whole.push(totalMs);
   }
   const compare = (outcome: Exclude<keyof typeof samples, "whole">) =>
@@ -158,7 +161,10 @@ async function compareWaits(
       baseline: { name: "the time until every test of the failing part has run", implementation: "whole" },
       measure: (kind, data) => data[kind].toSorted((a, b) => a - b)[Math.floor(rounds / 2)] as number,
     });
-  return [await compare("fails"), await compare("passes"), await compare("is explained")];
+  return await Array.fromAsync(
+    ["fails", "passes", "is explained again", "is first explained"] as const,
+    compare,
+  );
 }
 
 function measureWatchMode(workload: StepWorkload): Promise<BenchmarkResult[]> {

@@ -65,7 +65,7 @@ export async function prepareWhileWaiting(
   code?: ChapterCode,
 ): Promise<void> {
   // The worker must get its request first.
-  await setTimeout(50, undefined, { ref: false });
+  await setTimeout(20, undefined, { ref: false });
   try {
     compile(slug, overlay, { stubs: readPristineStubs(root, slug) });
     // A failing step has usually been explained by then, and would otherwise wait for this.

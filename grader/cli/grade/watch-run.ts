@@ -4,7 +4,7 @@ import { awaitsExample, hasLoadError } from "#engine/report/failures.ts";
 import { type ContextLookup, formatNextStep } from "#engine/report/next-step.ts";
 import { isStillRunning } from "#engine/report/step-progress.ts";
 import { formatChapter, formatChapterBriefly } from "#engine/report/terminal.ts";
-import type { GradeOptions, Grader } from "#engine/runner/grader.ts";
+import type { Grader } from "#engine/runner/grader.ts";
 import { hasCosts } from "#engine/runner/has-costs.ts";
 import {
   type ChapterVerdict,
@@ -16,6 +16,7 @@ import {
 } from "#engine/runner/score.ts";
 import { listStepEnds } from "#engine/session/failing-step.ts";
 import type { GradingSession, GradingSessionOptions, PartProgress } from "#engine/session/grading-session.ts";
+import type { ProcessWorkerOptions } from "#engine/session/process-workers.ts";
 import { getLastingText } from "#engine/session/recheck-step.ts";
 import { measurePart } from "./costs.ts";
 import { createTerminalSession, formatRecheck, prepareWhileWaiting } from "./explain.ts";
@@ -65,13 +66,15 @@ export class WatchRun {
       );
       onExplained();
     };
+    const prepare = () => {
+      if (!this.#grader.isSandboxed)
+        void prepareWhileWaiting(this.#request.root, this.#rubric.chapter, this.#options.overlay);
+    };
     await this.#grade([part], {
       blockingTest: findLastFailures(this.#request).find((last) => last.part === part.part),
       onFailingStep: needsFullReport(this.#request) ? undefined : onFailingStep,
-      onStart: () => {
-        if (!this.#grader.isSandboxed)
-          void prepareWhileWaiting(this.#request.root, this.#rubric.chapter, this.#options.overlay);
-      },
+      onExperiment: prepare,
+      onStart: prepare,
     });
   }
 
@@ -109,7 +112,7 @@ export class WatchRun {
 
   async #grade(
     parts: readonly PartRubric[],
-    options: GradingSessionOptions & Pick<GradeOptions, "onStart">,
+    options: GradingSessionOptions & Pick<ProcessWorkerOptions, "onStart" | "onExperiment">,
   ): Promise<void> {
     const { getLastPassedSteps } = this.#getContext(this.#rubric.chapter);
     const session: GradingSession = createTerminalSession(this.#grader, {

@@ -22,3 +22,17 @@ test("a file that comes from a lower folder of an overlay sees the replacements 
     },
   ]);
 });
+
+test("an edit gives a file that hasn't changed its new type errors, and undoing the edit removes them", async () => {
+  const work = writeFiles(join(createTestFolder(), "12-raft"), {
+    "raft.ts": 'import { term } from "./log.ts";\nexport const next: number = term;',
+  });
+  const listFilesWithErrors = async (term: string) => {
+    writeFiles(work, { "log.ts": `export const term = ${term};` });
+    return (await typeCheck(projectRoot, [work], createTestFolder())).map(({ file }) => file);
+  };
+  expect(await listFilesWithErrors("1")).toEqual([]);
+  expect(await listFilesWithErrors('"1"')).toEqual(["raft.ts"]);
+  expect(await listFilesWithErrors('"1"')).toEqual(["raft.ts"]);
+  expect(await listFilesWithErrors("1")).toEqual([]);
+});

@@ -3,7 +3,7 @@ import { createRequire } from "node:module";
 import { basename, dirname, join, resolve } from "node:path";
 import { displayPath } from "#support/files.ts";
 import { runProcess } from "#support/subprocess.ts";
-import { projectRoot } from "../course/paths.ts";
+import { cachePath, projectRoot } from "../course/paths.ts";
 import { readSubmissionSource } from "./compile-folder.ts";
 import { chooseLayers } from "./link-layers.ts";
 import { findFile, getLayerOverlay, listOverlayFiles, type Overlay } from "./overlay.ts";
@@ -34,7 +34,10 @@ export async function typeCheck(
   const config = { ...buildTypeConfig(root, overlay, gathered), ...(base && { extends: base }) };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
   const originals = new Map(gathered.map((path, i) => [path, files[i]]));
-  return parseDiagnostics(await runTsc(folder), folder, originals);
+  // With this file, tsc checks only what has changed, and so not lib/, which is half of its work.
+  const buildInfo = cachePath(root, "types", `${basename(overlay.at(-1) ?? "")}.tsbuildinfo`);
+  const flags = base ? [] : ["--incremental", "--tsBuildInfoFile", buildInfo];
+  return parseDiagnostics(await runTsc(folder, flags), folder, originals);
 }
 
 /**
@@ -113,9 +116,9 @@ export function findTscCommand(): string[] {
   return existsSync(program) ? [program] : [process.execPath, join(manifest, "../bin/tsc")];
 }
 
-async function runTsc(folder: string): Promise<string> {
+async function runTsc(folder: string, flags: readonly string[]): Promise<string> {
   const [program = "", ...leadingArgs] = findTscCommand();
-  const args = [...leadingArgs, "-p", "tsconfig.json", "--pretty", "false", "--singleThreaded"];
+  const args = [...leadingArgs, "-p", "tsconfig.json", "--pretty", "false", "--singleThreaded", ...flags];
   const { cause, stdout } = await runProcess(program, args, { cwd: folder, timeoutMs: 10_000 });
   if (cause === "timeout")
     console.error("Type checking took too long and was stopped, so there may be unreported type errors.");

@@ -70,9 +70,11 @@ export class ResultCache {
   /** Returns the value that was saved under a name, such as "05.2", for inputs that differ only where it didn't look. */
   find<Value>(name: string, inputs: ResultInputs): Value | undefined {
     const entries = this.#read(name).filter(({ key }) => this.#ownKeys?.has(key) ?? true);
-    return entries.find(({ key, usedExports }) => key === computeKey(inputs, usedExports))?.value as
-      | Value
-      | undefined;
+    // A key hashes all of the code, and most entries have used the same exports.
+    const keys = new Map<string, string>();
+    const isMatch = ({ key, usedExports }: CacheEntry) =>
+      key === keys.getOrInsertComputed(JSON.stringify([usedExports]), () => computeKey(inputs, usedExports));
+    return entries.find(isMatch)?.value as Value | undefined;
   }
 
   /** Saves a value, which must be JSON data. */

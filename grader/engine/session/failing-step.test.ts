@@ -1,10 +1,20 @@
-import { expect, test } from "vitest";
+import * as fc from "fast-check";
+import { afterEach, expect, test } from "vitest";
 import { type Rubric, wholePartHeading } from "../course/rubric.ts";
 import { summarizePart } from "../report/part-summary.ts";
 import { chapter, passed, todo, violated } from "../report/sample-verdicts.ts";
-import { type PartVerdict, scoreChapter, scorePart } from "../runner/score.ts";
+import { SuiteAttempts } from "../runner/attempts.ts";
+import {
+  findPrimaryFailure,
+  type PartVerdict,
+  type ResultsListener,
+  scoreChapter,
+  scorePart,
+} from "../runner/score.ts";
+import { resetOutput, setOutputListener, submissionConsole } from "../runner/worker/console.ts";
 import { WorkerJournal } from "../runner/worker/journal.ts";
-import { runSelectedTests } from "../runner/worker/run-tests.ts";
+import { runSelectedTests, type TestSelection } from "../runner/worker/run-tests.ts";
+import { limitSharing, resetSharing } from "../runner/worker/sharing.ts";
 import { AssertionFailure } from "../testkit/assert.ts";
 import { canExplainEarly, hasSameFailures } from "./failing-step.ts";
 import { GradingSession } from "./grading-session.ts";
@@ -14,27 +24,52 @@ const tests = ["digits", "carries", "long carries", "signs", "sums"];
 const headings = ["Step 1: Digits", "Step 2: Carries", "Step 2: Carries", "Step 3: Signs", wholePartHeading];
 const rubric = { ...chapter.parts[0]!, tests, headings };
 
+interface Setting {
+  course?: Rubric;
+  explainsEarly?: boolean;
+  /** The test that failed last time. */
+  lastFailure?: string;
+  /** What some tests do besides passing or failing. */
+  effects?: { [test: string]: () => void };
+}
+
+afterEach(() => {
+  resetSharing("process");
+  resetOutput();
+});
+
 /** Grades code that fails some tests. Returns all that happened in order, and the verdicts. */
-async function grade(failing: readonly string[], course: Rubric = chapter, explainsEarly = true) {
+async function grade(failing: readonly string[], setting: Setting = {}) {
+  const { course = chapter, explainsEarly = true, lastFailure, effects } = setting;
   const events: string[] = [];
   const suite = tests.map((name) => ({
     name,
     run() {
       events.push(name);
+      effects?.[name]?.();
       if (failing.includes(name)) throw new AssertionFailure(violated.anomaly!, `${name} are wrong`);
     },
   }));
+  const known = new Map();
+  const run = async (selection: TestSelection, onResults?: ResultsListener) => {
+    const attempts = new SuiteAttempts(rubric.part, known);
+    const journal = new WorkerJournal(rubric.part);
+    const getResults = () => ({ ...attempts.getResults(journal), typeErrors: [], todos: [] });
+    resetSharing("instance");
+    resetOutput();
+    setOutputListener((line) => journal.add({ event: "output", line }));
+    const knownOutcomes = { [rubric.part]: [...known] };
+    await runSelectedTests(rubric.part, suite, { ...selection, knownOutcomes }, (entry) => {
+      journal.add(entry);
+      onResults?.(rubric, getResults(), undefined);
+    });
+    attempts.addJournal(journal);
+    return scorePart(rubric, getResults());
+  };
   const workers: GradingWorkers = {
-    async grade(_parts, onResults, stepEnds) {
-      const { outcomes } = new WorkerJournal(rubric.part);
-      const results = { outcomes, output: [], omittedLines: 0, typeErrors: [], todos: [] };
-      await runSelectedTests(rubric.part, suite, { stepEnds }, (entry) => {
-        if (entry.event === "end") outcomes.set(entry.test, entry.outcome);
-        onResults?.(rubric, results, undefined);
-      });
-      return scoreChapter(course, [scorePart(rubric, results)], []);
-    },
-    runTrial: async () => undefined,
+    grade: async (_parts, onResults, stepEnds) =>
+      scoreChapter(course, [await run({ stepEnds }, onResults)], []),
+    runTrial: (trial) => run(trial),
     async diagnose(request) {
       events.push("diagnosis");
       return { primary: request.candidates[0]!.index, tests: {} };
@@ -43,6 +78,7 @@ async function grade(failing: readonly string[], course: Rubric = chapter, expla
   let early: PartVerdict | undefined;
   const shownAfterward = new Set<PartVerdict | undefined>();
   const session = new GradingSession(workers, {
+    blockingTest: lastFailure ? { part: rubric.part, test: lastFailure } : undefined,
     onProgress: ({ verdict }) => early && shownAfterward.add(verdict),
     ...(explainsEarly && {
       onFailingStep({ parts }) {
@@ -55,18 +91,69 @@ async function grade(failing: readonly string[], course: Rubric = chapter, expla
   return { events, early, shownAfterward, final: parts[0]! };
 }
 
-test("a failing step is explained before any later test runs, and then every test runs from the start", async () => {
+const explaining = ["diagnosis", "explanation"];
+
+test("a failing step is explained before any later test runs, and the grading goes on from there", async () => {
   const { events, early, shownAfterward, final } = await grade(["carries", "sums"]);
-  expect(events).toEqual(["digits", "carries", "long carries", "diagnosis", "explanation", ...tests]);
+  expect(events).toEqual(["digits", "carries", "long carries", ...explaining, "signs", "sums"]);
   expect([...shownAfterward]).toEqual([early, final]);
   expect(hasSameFailures(early!, final)).toBe(true);
+});
+
+test("a step that fails again is explained before the earlier steps run, and each test runs once", async () => {
+  const { events } = await grade(["long carries"], { lastFailure: "long carries" });
+  expect(events).toEqual(["long carries", "carries", ...explaining, "digits", "signs", "sums"]);
+});
+
+test("if an earlier step fails after all, its explanation replaces the first before the later tests run", async () => {
+  const { events, early } = await grade(["digits", "carries"], { lastFailure: "carries" });
+  expect(events).toEqual([
+    "carries",
+    "long carries",
+    ...explaining,
+    "digits",
+    ...explaining,
+    "signs",
+    "sums",
+  ]);
+  expect(findPrimaryFailure(early!)?.name).toBe("digits");
+});
+
+test("once a test has changed a module, the later ones run in their usual place, whatever is known about them", async () => {
+  const effects = { digits: () => limitSharing("process") };
+  const { events } = await grade([], { lastFailure: "carries", effects });
+  // A test that has changed a module is repeated with separate instances.
+  expect(events).toEqual(["carries", "long carries", "digits", ...tests]);
+});
+
+test("the last failure changes neither the final verdict nor the last explanation, whatever fails, prints or keeps state", async () => {
+  const someTests = fc.subarray(tests);
+  const print = (name: string) => () => submissionConsole.log(name);
+  await fc.assert(
+    fc.asyncProperty(
+      someTests,
+      someTests,
+      someTests,
+      fc.constantFrom(...tests),
+      async (failing, printing, stateful, lastFailure) => {
+        const effects = Object.fromEntries([
+          ...printing.map((name) => [name, print(name)]),
+          ...stateful.map((name) => [name, () => limitSharing("process")]),
+        ]);
+        const rechecked = await grade(failing, { effects, lastFailure });
+        expect(rechecked.final).toEqual((await grade(failing, { effects, explainsEarly: false })).final);
+        expect(rechecked.early).toEqual((await grade(failing, { effects })).early);
+      },
+    ),
+    { seed: 1, numRuns: 300 },
+  );
 });
 
 test("only the run of every test has points, and they are the same as without an early explanation", async () => {
   const { early, final } = await grade(["carries", "sums"]);
   expect(summarizePart(early!)).not.toHaveProperty("points");
   expect(final.points).toBeGreaterThan(0);
-  expect(final).toEqual((await grade(["carries", "sums"], chapter, false)).final);
+  expect(final).toEqual((await grade(["carries", "sums"], { explainsEarly: false })).final);
 });
 
 test.each([
@@ -80,7 +167,7 @@ test.each([
   ["runs on layers", { ...chapter, chapter: "19-your-database" }],
   ["has a rule that fails every test", { ...chapter, rules: [{ failsEveryTest: true }] as never }],
 ])("nothing is explained early in a chapter that %s", async (_, course) => {
-  expect((await grade(["carries"], course)).events).toEqual([...tests, "diagnosis"]);
+  expect((await grade(["carries"], { course })).events).toEqual([...tests, "diagnosis"]);
 });
 
 test("the failure of an untouched part waits for the later tests, which may show that it isn't started", async () => {

@@ -105,6 +105,10 @@ export class BrowserWorkers implements GradingWorkers {
     const { rubric, source } = layer ? await this.#fetchLayer(layer) : this.#submission;
     if (!rubric || !source) return undefined;
     await onStart?.();
+    // If this test fails, its explanation is next, so another core can compile the code for that now.
+    const { lineTracking } = this.#submission;
+    if (isAsGraded(trial))
+      spareWorkers.get("reruns")?.send({ type: "precompile", source: { ...source, lineTracking } });
     const {
       parts: [verdict],
     } = await this.#runParts(rubric, [part], {
