@@ -61,7 +61,7 @@ export async function runAttempts<Suite extends SuiteAttempts>(
     for (const { unloadableFile } of due)
       if (unloadableFile) unloadableFiles[unloadableFile.file] = unloadableFile.message;
     if (due.some((suite) => suite.hasHung)) hangs++;
-    if (settings.stopAtFirstFailure && hangs > 0) break;
+    if ((settings.stopAtFirstFailure || settings.assumedPasses) && hangs > 0) break;
   }
   for (const suite of suites.filter(({ isUnfinished }) => isUnfinished))
     suite.giveUp(suite.unloadableFile?.message ?? "Not run, because earlier tests timed out.");

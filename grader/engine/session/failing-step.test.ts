@@ -29,6 +29,9 @@ interface Setting {
   explainsEarly?: boolean;
   /** The test that failed last time. */
   lastFailure?: string;
+  /** The number of steps that passed last time. */
+  passedSteps?: number;
+  part?: typeof rubric;
   /** What some tests do besides passing or failing. */
   effects?: { [test: string]: () => void };
 }
@@ -40,7 +43,14 @@ afterEach(() => {
 
 /** Grades code that fails some tests. Returns all that happened in order, and the verdicts. */
 async function grade(failing: readonly string[], setting: Setting = {}) {
-  const { course = chapter, explainsEarly = true, lastFailure, effects } = setting;
+  const {
+    course = chapter,
+    explainsEarly = true,
+    lastFailure,
+    passedSteps,
+    part = rubric,
+    effects,
+  } = setting;
   const events: string[] = [];
   const suite = tests.map((name) => ({
     name,
@@ -61,10 +71,10 @@ async function grade(failing: readonly string[], setting: Setting = {}) {
     const knownOutcomes = { [rubric.part]: [...known] };
     await runSelectedTests(rubric.part, suite, { ...selection, knownOutcomes }, (entry) => {
       journal.add(entry);
-      onResults?.(rubric, getResults(), undefined);
+      onResults?.(part, getResults(), undefined);
     });
     attempts.addJournal(journal);
-    return scorePart(rubric, getResults());
+    return scorePart(part, getResults());
   };
   const workers: GradingWorkers = {
     grade: async (_parts, onResults, stepEnds) =>
@@ -79,6 +89,7 @@ async function grade(failing: readonly string[], setting: Setting = {}) {
   const shownAfterward = new Set<PartVerdict | undefined>();
   const session = new GradingSession(workers, {
     blockingTest: lastFailure ? { part: rubric.part, test: lastFailure } : undefined,
+    getLastPassedSteps: () => passedSteps,
     onProgress: ({ verdict }) => early && shownAfterward.add(verdict),
     ...(explainsEarly && {
       onFailingStep({ parts }) {
@@ -87,7 +98,7 @@ async function grade(failing: readonly string[], setting: Setting = {}) {
       },
     }),
   });
-  const { parts } = await session.explain(await session.runTests(course, [rubric]));
+  const { parts } = await session.explain(await session.runTests(course, [part]));
   return { events, early, shownAfterward, final: parts[0]! };
 }
 
@@ -117,6 +128,17 @@ test("if an earlier step fails after all, its explanation replaces the first bef
     "sums",
   ]);
   expect(findPrimaryFailure(early!)?.name).toBe("digits");
+});
+
+test("no step is assumed to pass if it has failed since, as in a grading in the book", async () => {
+  const { events } = await grade(["digits", "carries"], { lastFailure: "carries", passedSteps: 0 });
+  expect(events.slice(0, 3)).toEqual(["digits", ...explaining]);
+});
+
+test("a step that ends its part waits for the earlier ones, so that no points rest on an assumption", async () => {
+  const part = { ...rubric, headings: headings.with(-1, "Step 4: Sums") };
+  const { events } = await grade(["digits", "sums"], { lastFailure: "sums", part });
+  expect(events.slice(0, 4)).toEqual(["sums", "digits", ...explaining]);
 });
 
 test("once a test has changed a module, the later ones run in their usual place, whatever is known about them", async () => {

@@ -1,4 +1,4 @@
-import type { PartRubric, Rubric } from "../course/rubric.ts";
+import { listStepHeadings, listSteps, type PartRubric, type Rubric } from "../course/rubric.ts";
 import type { BlockingTest } from "../replay/blocking-test.ts";
 import {
   applyDiagnosis,
@@ -145,12 +145,16 @@ export class GradingSession {
 
   /** Runs the step that held up one of these parts, if any. */
   async #recheck(parts: readonly PartRubric[]): Promise<RecheckResult | undefined> {
-    const { blockingTest, onRecheck, onProgress } = this.#options;
+    const { blockingTest, getLastPassedSteps, onRecheck, onProgress } = this.#options;
     // An update of the course may have removed the test.
     const blocked = parts.find(
       ({ part, tests }) => part === blockingTest?.part && tests.includes(blockingTest.test),
     );
     if (!blockingTest || !blocked) return undefined;
+    // The terminal and the book each remember a last failure, and the other may since have found an earlier step broken.
+    const earlierCount = listSteps(blocked).findIndex(({ tests }) => tests.includes(blockingTest.test));
+    const passedCount = getLastPassedSteps?.(blocked.part) ?? Infinity;
+    if (passedCount < Math.min(earlierCount, listStepHeadings(blocked).length)) return undefined;
     const recheck = await recheckBlockingTest(blocked, blockingTest, this.#workers);
     onRecheck?.(recheck);
     onProgress?.({ rubric: blocked, outcomes: new Map(), verdict: recheck.verdict });

@@ -74,6 +74,8 @@ export async function predictFailingStep(
   const tests = verdict?.status === "failed" ? findCurrentStep(verdict)?.tests : undefined;
   if (!verdict || !tests?.some((test) => stepEnds.includes(test))) return undefined;
   const titles = verdict.rubric.tests;
+  // Without a later test that is pending, the verdict would have points, which must never rest on an assumption.
+  if (tests.includes(titles.at(-1) as string)) return undefined;
   const assumedPasses = titles.slice(0, titles.indexOf(tests[0] as string));
   const trial = await workers.runTrial({ part, stepEnds, assumedPasses });
   // A verdict quotes the first lines that the code printed, which the earlier steps would have supplied.

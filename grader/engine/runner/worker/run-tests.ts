@@ -2,6 +2,7 @@ import type { RunSettings } from "#engine/testkit/context/settings.ts";
 import type { SuiteTest } from "./chapter-modules.ts";
 import { countOmittedLines, hasPrinted } from "./console.ts";
 import type { JournalEntry, TestOutcome } from "./journal.ts";
+import { isImpatient } from "./liveness/progress.ts";
 import { isStateless, runWithSharing } from "./sharing.ts";
 import { runTest } from "./test-outcome.ts";
 
@@ -14,6 +15,9 @@ export interface TestSelection
   /** The outcomes of the tests that were independent in earlier runs of the same code and seeds, by suite. */
   readonly knownOutcomes?: { readonly [suite: string]: readonly (readonly [string, TestOutcome])[] };
 }
+
+/** Returns whether the tests so far have left nothing behind that could change the outcome of another. */
+const isAsLoaded = (): boolean => isStateless() && !isImpatient();
 
 /**
  * Runs the selected tests of a suite in order, and passes the entries of its journal to `write`. A test that is left out
@@ -46,7 +50,7 @@ export async function runSelectedTests(
     }
     const outcome =
       takePass?.(index) ??
-      (isStateless() ? known.get(name) : undefined) ??
+      (isAsLoaded() ? known.get(name) : undefined) ??
       (await runWithSharing(() => {
         write({ event: "start", test: name });
         return runTest(run);
@@ -60,7 +64,7 @@ export async function runSelectedTests(
       isStopped ||= ended.some(({ status, kind }) => status === "failed" && kind !== "ModuleLoadError");
     }
     write({ event: "end", test: name, outcome });
-    if (isStateless() && !hasPrinted()) write({ event: "independent", test: name });
+    if (isAsLoaded() && !hasPrinted()) write({ event: "independent", test: name });
   }
   const count = countOmittedLines();
   if (count > 0) write({ event: "more-output", count });

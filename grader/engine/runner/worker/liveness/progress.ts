@@ -76,6 +76,11 @@ export function stopTestMeter(outcome: TestOutcome): TestOutcome {
   return result;
 }
 
+/** Returns whether the suite has waited so long for a loop that its remaining tests have less time. */
+export function isImpatient(): boolean {
+  return hasWaitedForLoop;
+}
+
 function isEndless({ anomaly }: TestOutcome, { events }: TestMeter): boolean {
   const { runawayLoop, flood, misuse } = commonAnomalies;
   if (anomaly?.name === misuse.name) return events >= minEventsOfEndlessMisuse;
