@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { describeFileProblem } from "./file-problem.ts";
-import { quoteWord } from "./quote-word.ts";
+import { quoteWord } from "./terminal-text.ts";
 import { createTestFolder } from "./test-folder.ts";
 
 function createWorkbook() {

@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve, sep } from "node:path";
 import { describeFullDisk } from "./full-disk.ts";
-import { quoteWord } from "./quote-word.ts";
+import { quoteWord } from "./terminal-text.ts";
 
 const projectRoot = join(import.meta.dirname, "../..");
 

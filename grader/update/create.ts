@@ -6,7 +6,7 @@ import { bookArchiveFile } from "#engine/course/book-archive.ts";
 import { handoutManifestFile } from "#engine/course/chapters.ts";
 import { describeFileProblem } from "#support/file-problem.ts";
 import { isFolder } from "#support/files.ts";
-import { quoteWord } from "#support/quote-word.ts";
+import { quoteWord } from "#support/terminal-text.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { type CourseRelease, readUnpackedRelease } from "./read-folder.ts";
 import { formatRecord, recordFile } from "./record.ts";

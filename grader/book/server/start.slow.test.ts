@@ -62,7 +62,8 @@ describeInBrowser("under npm start", () => {
     const connected = page.waitForEvent("websocket").then((socket) => socket.waitForEvent("framereceived"));
     await Promise.all([page.goto(address), connected]);
     expect(page.url()).toBe(base);
-    expect((await page.goto(`${base}01-first-node.html`))?.status()).toBe(200);
+    const response = await page.goto(`${base}01-first-node.html`);
+    expect(response?.status()).toBe(200);
   });
 
   test("slides are connected to the server, like any other page", async () => {

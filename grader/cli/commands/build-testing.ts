@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { sep } from "node:path";
 import { projectRoot, statePath } from "#engine/course/paths.ts";
-import { quoteWord } from "#support/quote-word.ts";
+import { quoteWord } from "#support/terminal-text.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { buildPackage } from "#testing/build-package.ts";
 import { parseArguments } from "../args.ts";

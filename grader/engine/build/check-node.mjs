@@ -1,7 +1,7 @@
 /*
- * Ends the process with one sentence if this version of Node is older than package.json allows, or can't run our TypeScript. Every entry point
- * imports this file before any other. It has to run on the versions that it rejects, back to 12.17, so it avoids newer
- * syntax such as `?.`, `??` and top-level `await`.
+ * Ends the process with one sentence if this version of Node is older than package.json allows, or can't run our TypeScript.
+ * Every entry point imports this file before any other. It has to run on the versions that it rejects, back to 12.17, so it
+ * avoids newer syntax such as `?.`, `??` and top-level `await`.
  */
 
 // biome-ignore lint/style/useNodejsImportProtocol: old versions of Node don't know the prefix.

@@ -1,4 +1,4 @@
-import { quoteWord } from "#support/quote-word.ts";
+import { quoteWord } from "#support/terminal-text.ts";
 
 /**
  * The flags that npm has too. If PowerShell drops the `--` before one of them, npm keeps no usable record of it, so
