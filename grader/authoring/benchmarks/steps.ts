@@ -161,10 +161,10 @@ async function compareWaits(
       baseline: { name: "the time until every test of the failing part has run", implementation: "whole" },
       measure: (kind, data) => data[kind].toSorted((a, b) => a - b)[Math.floor(rounds / 2)] as number,
     });
-  return await Array.fromAsync(
-    ["fails", "passes", "is explained again", "is first explained"] as const,
-    compare,
-  );
+  const results: BenchmarkResult[] = [];
+  for (const outcome of ["fails", "passes", "is explained again", "is first explained"] as const)
+    results.push(await compare(outcome));
+  return results;
 }
 
 function measureWatchMode(workload: StepWorkload): Promise<BenchmarkResult[]> {
