@@ -27,7 +27,7 @@ export function CodeBar(model: WorkbenchModel) {
               type="button"
               role="tab"
               aria-selected={name === file}
-              onClick={() => navigation.open(name)}
+              onClick={() => model.openTab(name)}
             >
               {name}
             </button>

@@ -119,6 +119,11 @@ export class CodeEditor {
     this.checkTypes();
   }
 
+  /** Returns whether a file has been open, and so has a cursor to return to. */
+  hasShown(file: string): boolean {
+    return file === this.#file || this.#states.has(file);
+  }
+
   /** Ends a file's Undo and Redo. If the file isn't open, it may have its old text again by the time that it is. */
   endUndo(file: string): void {
     const state = this.#states.get(file);

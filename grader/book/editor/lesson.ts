@@ -92,16 +92,20 @@ export function openBesideLesson({ parts }: Rubric, target: EditorTarget): void 
 }
 
 /** Returns the place in the code that a step is about, or else the part's next `todo`, or else its first function. */
-export function findLessonPlace(workspace: WorkspaceFiles, { part, step }: ShownLesson): EditorPlace {
+export function findLessonPlace(
+  workspace: WorkspaceFiles,
+  { part, step }: ShownLesson,
+  onlyFile?: string,
+): EditorPlace {
   const mentions = step ? listStepMentions(part.part, step) : { instructions: [], step: [], earlier: [] };
   // Many files have an `onMessage`, so that of another part counts only if the step edits its file, or the lesson names it.
   const edited = step && part.stepFiles ? (part.stepFiles[step] ?? [part.file]) : [];
   const named = workspace.files.filter((file) => [...mentions.step, ...mentions.earlier].includes(file));
-  const files = new Set(edited.length > 0 ? edited : [...listLessonFiles(part), ...named]);
-  const texts = new Map([...files].map((file) => [file, workspace.text(file)]));
+  const files = onlyFile ? [onlyFile] : edited.length > 0 ? edited : [...listLessonFiles(part), ...named];
+  const texts = new Map(files.map((file) => [file, workspace.text(file)]));
   const order = part.todos?.map((call) => call.function) ?? [];
   const {
-    file = edited[0] ?? part.file,
+    file = onlyFile ?? edited[0] ?? part.file,
     line,
     selects,
   } = findStepPlace(part.part, mentions, texts, order) ??

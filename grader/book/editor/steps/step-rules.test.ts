@@ -29,6 +29,15 @@ test("a rule runs from its label to the next topic", () => {
   ]);
 });
 
+test.each([
+  ["export class Server implements Node {", "Server"],
+  ["export function add<T>(a: T) {", "add"],
+  ["  #onTimer(", "#onTimer"],
+  ["\nexport function unrelated() {", undefined],
+])("a rule above %j is on %s", (code, owner) => {
+  expect(listStepRules("a.ts", `${stub}\n${code}`, "90.2")[0]?.owner).toBe(owner);
+});
+
 test("a rule is found after reindenting, but not once the reader has reworded it", () => {
   const count = (text: string) => rules.map((rule) => locateRule(rule, text).length);
   expect(count(stub.replaceAll("\n", "\n\t"))).toEqual([1, 1, 1]);

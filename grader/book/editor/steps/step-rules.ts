@@ -5,6 +5,8 @@ import { listPartFiles, type PartRubric } from "#engine/course/rubric.ts";
 export interface StepRule {
   readonly file: string;
   readonly part: string;
+  /** The function or class that its comment is on, if any. */
+  readonly owner: string | undefined;
   /** In ascending order. */
   readonly steps: readonly number[];
   /** Its lines, without the comment's margin. */
@@ -12,6 +14,7 @@ export interface StepRule {
 }
 
 const partPattern = /^(\d\d\.\d+) [A-Z]/;
+const ownerPattern = /^\n *(?:export )?(?:(?:function|class) )?(#?\w+)(?:[(<]| implements | \{)/;
 const labelPattern = /^(?:- |\d\. )?(?:(\d\d\.\d+),? s|S)teps? (\d+)(?: (and|to) (\d+))?(?=[:.,]| \(| for )/;
 
 /**
@@ -22,9 +25,10 @@ const labelPattern = /^(?:- |\d\. )?(?:(\d\d\.\d+),? s|S)teps? (\d+)(?: (and|to)
  */
 export function listStepRules(file: string, stub: string, filePart: string): StepRule[] {
   const rules: StepRule[] = [];
-  for (const { 1: comment = "", index } of stub.matchAll(/\/\*\*?(.*?)\*\//gs)) {
+  for (const { 0: whole, 1: comment = "", index } of stub.matchAll(/\/\*\*?(.*?)\*\//gs)) {
     const lines = comment.split("\n").map((line) => line.replace(/^\s*(\* ?)?/, "").trimEnd());
     let part = /todo\("([\d.]+)"/.exec(stub.slice(index + 1).split("/**")[0] ?? "")?.[1] ?? filePart;
+    const owner = ownerPattern.exec(stub.slice(index + whole.length))?.[1];
     let open: string[] | undefined;
     for (const [i, line] of lines.entries()) {
       const previous = lines[i - 1] ?? "";
@@ -39,7 +43,7 @@ export function listStepRules(file: string, stub: string, filePart: string): Ste
       if (!label || !open) continue;
       const range = Array.from({ length: Number(last) - Number(first) + 1 }, (_, n) => Number(first) + n);
       const steps = joiner === "and" ? [Number(first), Number(last)] : range;
-      rules.push({ file, part: named ?? part, steps, lines: open });
+      rules.push({ file, part: named ?? part, owner, steps, lines: open });
     }
   }
   return rules;

@@ -56,6 +56,14 @@ describeBook("the editor opens on the current step", () => {
     },
   );
 
+  test("the tab of a step's second file opens on its edit too", async () => {
+    const page = await openPage("04-quorum-store.html?editor#04.2-step-1");
+    await page.locator('.cm-content[aria-label="storage.ts"]').waitFor();
+    await page.getByRole("tab", { name: "replica.ts" }).click();
+    await page.locator(".cm-line", { hasText: "#onReplicaRead(ctx: ReplicaContext" }).waitFor();
+    await expect.poll(() => inspect(page)).toEqual({ line: true, rule: true, isCut: false });
+  });
+
   test("later rules are a click away, and the file doesn't change", async () => {
     const page = await openPage("01-first-node.html?editor#01.1-step-1");
     const code = page.locator(".cm-content");

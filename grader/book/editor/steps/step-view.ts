@@ -24,7 +24,10 @@ class RuleQuote extends WidgetType {
         .join("\n")
         .trim()
         .replace(/\n+(?! *- |\d\. |Safety) */g, " ");
-    this.#text = rules.map(unwrap).join("\n");
+    // A rule leaves out its subject, which needn't be the function that it is quoted in.
+    const introduce = ({ owner }: StepRule, i: number) =>
+      owner && owner !== rules[i - 1]?.owner ? `On \`${owner}\`. ` : "";
+    this.#text = rules.map((rule, i) => introduce(rule, i) + unwrap(rule)).join("\n");
   }
 
   toDOM(): HTMLElement {
