@@ -37,11 +37,7 @@ export interface MeasuredDiagnosis {
 }
 
 /** Grades and diagnoses a submission as `npm run grade` does. */
-export async function measureDiagnosis(
-  grader: Grader,
-  bug: KnownBug,
-  includesEvidence = false,
-): Promise<MeasuredDiagnosis> {
+export async function measureDiagnosis(grader: Grader, bug: KnownBug): Promise<MeasuredDiagnosis> {
   const { slug, overlay, onlyTest } = bug;
   const graded = await grader.grade({
     chapter: slug,
@@ -51,7 +47,7 @@ export async function measureDiagnosis(
   });
   const [part] = graded.parts as [PartVerdict];
   const request = planDiagnosis(slug, part, defaultSeed);
-  const diagnosis = request && (await runDiagnosis(grader, overlay, { ...request, includesEvidence }));
+  const diagnosis = request && (await runDiagnosis(grader, overlay, request));
   const diagnosed = diagnosis ? applyDiagnosis(part, diagnosis) : part;
   // Writing the viewer's page would take longer than the diagnosis, but the verdict has a line for it.
   const viewer = diagnosis?.report?.viewerData && { viewer: ".workbook/traces/page.html" };

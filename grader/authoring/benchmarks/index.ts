@@ -2,44 +2,36 @@
  * The benchmarks behind `npm run bench`. Each file measures one part of the project, and each result is printed as a
  * line of JSON. A line has a `ratio` only if both sides ran on the same input in this run; see result.ts.
  *
- * A benchmark belongs here only if it guards a claim in our documentation, or compares us with a peer.
+ * A benchmark belongs here only if it produces a figure in docs/measurements.md, or compares us with a peer.
  * Benchmarks never fail because of a slow result, since timings depend on the machine and its load.
  */
 import { UsageError } from "#support/usage-error.ts";
 import { benchmarkClassSize } from "./class-size.ts";
-import { benchmarkDiagnosis, fitClueWeights } from "./diagnosis.ts";
 import { benchmarkHistoryCommand } from "./history-command.ts";
-import { benchmarkLearnerCommands } from "./learner-commands.ts";
 import { benchmarkLinearizability } from "./linearizability.ts";
 import { benchmarkLongReplay } from "./long-replay.ts";
 import { benchmarkRaft } from "./raft.ts";
 import { type BenchmarkResult, formatBenchmarkResult } from "./result.ts";
 import { benchmarkRing } from "./ring.ts";
 import { benchmarkSandbox } from "./sandbox.ts";
-import { benchmarkStartMemory } from "./start-memory.ts";
 import { benchmarkSteps } from "./steps.ts";
 import { benchmarkTransactions } from "./transactions.ts";
 
 const groups: { readonly [name: string]: () => Iterable<BenchmarkResult> | AsyncIterable<BenchmarkResult> } =
   {
     steps: benchmarkSteps,
-    diagnosis: () => benchmarkDiagnosis(),
-    "diagnosis-all": () => benchmarkDiagnosis(1),
-    "diagnosis-weights": fitClueWeights,
     sandbox: benchmarkSandbox,
     raft: benchmarkRaft,
     ring: benchmarkRing,
-    "start-memory": benchmarkStartMemory,
     linearizability: benchmarkLinearizability,
     transactions: benchmarkTransactions,
     "check-history": benchmarkHistoryCommand,
     "class-size": benchmarkClassSize,
-    commands: benchmarkLearnerCommands,
     "long-replay": benchmarkLongReplay,
   };
 
 /** The groups that take too long to run unless they are named. */
-const namedOnly = ["diagnosis-all", "diagnosis-weights", "class-size", "long-replay"];
+const namedOnly = ["class-size", "long-replay"];
 
 /** Runs the named groups, or the usual ones if `names` is empty, and prints each result as soon as it is available. */
 export async function runBenchmarks(names: readonly string[]): Promise<void> {

@@ -7,7 +7,7 @@ import type { DiagnosisRequest } from "./request.ts";
 import { CoverageSpectrum } from "./spectrum.ts";
 import type { TrialRun } from "./trials.ts";
 
-/** The weight of each clue. `npm run bench diagnosis-weights` fits them to one half of the wrong answers. */
+/** The weight of each clue. README.md says how they were fitted. */
 export const clueWeights = {
   suspiciousRuns: 2.2,
   suspiciousTests: 2.4,

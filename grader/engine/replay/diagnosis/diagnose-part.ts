@@ -115,12 +115,10 @@ async function investigate(
   const tests = request.tests
     .filter(({ hasFailed }) => hasFailed)
     .map((test) => [test.index, diagnoseTest(test.index, observations, ranking, withLater)]);
-  const evidence = ranking?.listProbes().map(({ probe: { file, line }, clues }) => ({ file, line, clues }));
   return {
     ...shrunk,
     ...(explained && shown && { report: buildFailureReport({ ...explained, ignoredSettings }, shown) }),
     tests: Object.fromEntries(tests),
-    ...(request.includesEvidence && evidence && { evidence }),
   };
 }
 

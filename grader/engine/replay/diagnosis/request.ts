@@ -14,7 +14,6 @@ import {
 } from "#engine/runner/score.ts";
 import { formatWholeTestReplay } from "#engine/runner/test-replay.ts";
 import type { TestOutcome } from "#engine/runner/worker/journal.ts";
-import type { SourceLine } from "#lib/sim";
 import type { FailureReport } from "../failure-report.ts";
 import { listOccurrences } from "../occurrences.ts";
 
@@ -52,8 +51,6 @@ export interface DiagnosisRequest {
   readonly omitsLines?: boolean;
   /** The layers whose substitutes the worker has to load, because the part was graded on them. */
   readonly replacedLayers?: readonly string[];
-  /** Makes the result include the clues, for fitting their weights. */
-  readonly includesEvidence?: boolean;
 }
 
 /** The findings about a failed part. */
@@ -64,8 +61,6 @@ export interface Diagnosis {
   readonly report?: FailureReport;
   /** The suspects of each failed test, by position, and the cause of those that are known to have the primary failure's. */
   readonly tests: { readonly [index: number]: Pick<TestOutcome, "suspects" | "cause" | "isUnranked"> };
-  /** The strength of each clue, by name, at every probe that was ranked. */
-  readonly evidence?: readonly (SourceLine & { readonly clues: { readonly [name: string]: number } })[];
 }
 
 /** Returns the replay string of a failed test's run or, if it is scripted, of the whole test. */

@@ -55,11 +55,6 @@ export class SuspectRanking {
       .map(({ odds, ...rest }) => ({ ...rest, probability: odds / total }));
   }
 
-  /** Returns the probes of all functions, likeliest first. */
-  listProbes(): RankedFunction["probes"] {
-    return this.functions.flatMap(({ probes }) => probes).sort((a, b) => b.odds - a.odds);
-  }
-
   /**
    * Picks a line of a function, and words the most specific evidence against it. The result is undefined if all that can
    * be said would also be true of correct code, such as that the function ran.
