@@ -45,7 +45,7 @@ jobs:
   debian:
     if: vars.FULL_CI == 'true' && (github.event_name == 'push' || github.event_name == 'pull_request')
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 150
     container:
       # .ci/run knows where this release of Debian keeps Wine and the browsers.
       image: node:26-bookworm
@@ -53,6 +53,8 @@ jobs:
       options: --init --privileged
     steps:
       - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # Without it, .ci/run skips the step "node-versions".
       - uses: mamba-org/setup-micromamba@v3
@@ -60,16 +62,14 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: micromamba --version
-      - run: .ci/run
-      - name: Grade the alternative solutions of the chapters that changed
-        shell: bash
-        run: |
-          base=${{ github.event.pull_request.base.sha || github.event.before }}
-          # A first push has no base, so it is compared with the empty tree.
-          git fetch --depth=1 origin "$base" || base=$(git hash-object -t tree /dev/null)
-          chapters=$(git diff --name-only "$base" HEAD | sed -nE 's#^(exercises|solutions|grader/suites)/([0-9]{2}-[^/]+)/.*#\2#p' | sort -u | paste -sd '|')
-          [ -n "$chapters" ] || exit 0
-          npx vitest run --config grader/vitest.config.ts --mode full right-answers -t "$chapters"
+      - if: github.event_name == 'pull_request'
+        run: .ci/run --since=${{ github.event.pull_request.base.sha }}
+      # The whole run catches whatever the selection for a pull request has missed.
+      - if: github.event_name == 'push'
+        run: .ci/run
+      # A first push, or a forced one, has no commit to compare with, so it grades all the alternative solutions.
+      - if: github.event_name == 'push'
+        run: .ci/run ${{ !github.event.created && !github.event.forced && format('--since={0}', github.event.before) || '' }} alternatives
 
   # At night, or when it is started by hand, this runs all of `.ci/run full` with a new base seed. One job would come
   # close to GitHub's limit of six hours. The setup is that of the job above.

@@ -1,6 +1,6 @@
 /* Orders and shards the test files by the times in durations.tsv. A time that is out of date only makes a run less even. */
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** A row of durations.tsv: a test file's path, and its seconds in `.ci/run` and in the full run. */
@@ -19,6 +19,14 @@ export function readDurations(): FileDuration[] {
     const [full, ci, file = ""] = row.split("\t");
     return { file, ci: Number(ci), full: Number(full) };
   });
+}
+
+/** Reads the test files that `.ci/run --since` has selected, if it has, each with a pattern for the titles of its tests. */
+export function readSelection(): Map<string, string> | undefined {
+  const path = process.env.WORKBOOK_SELECTION;
+  if (!path) return undefined;
+  const rows = readFileSync(path, "utf8").matchAll(/^(.+\.test\.ts)\t(.*)/gm);
+  return new Map(rows.map(([, file = "", titles = ""]) => [file, titles]));
 }
 
 /** Splits items into `count` groups of similar cost, by giving the costliest that is left to the lightest group (Graham, 1969). */
@@ -48,6 +56,12 @@ export class SlowestFirstSequencer extends BaseSequencer {
   }
 
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    // This is the only hook that can give each file its own pattern.
+    const selection = readSelection();
+    for (const file of files) {
+      const titles = selection?.get(relative(this.ctx.config.root, file.moduleId));
+      if (titles) file.testNamePattern = new RegExp(titles);
+    }
     return (await super.sort(files)).sort((a, b) => this.#getSeconds(b) - this.#getSeconds(a));
   }
 

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { biomeScript } from "#authoring/carry/carry-edits.ts";
 import type { DerivedFile } from "#authoring/derived-files.ts";
+import { matchTitles } from "#authoring/test-run/select-tests.ts";
 import type { ChapterTarget } from "#engine/compiler/targets.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { projectRoot } from "#engine/course/paths.ts";
@@ -90,15 +91,13 @@ export class ChapterCheck {
     return "";
   }
 
-  /** Runs the project's test files whose paths contain one of `filters`, except for the tests whose titles name another chapter. */
+  /** Runs the project's test files whose paths contain one of `filters`, except for the tests whose titles name only other chapters. */
   async runTests(mode: "test" | "ci" | "full", filters: readonly string[], title = ""): Promise<void> {
-    const others = listChapters(projectRoot).filter((slug) => slug !== this.request.slug);
-    const names = others.map((slug) => `${slug}|\\b${slug.slice(0, 2)}/`).join("|");
     const { createVitest } = await import("vitest/node");
     const vitest = await createVitest("test", {
       config: vitestConfig,
       mode,
-      testNamePattern: `^(?!.*(${names})).*${title}`,
+      testNamePattern: `^(?=.*(${matchTitles([this.request.slug])})).*${title}`,
       watch: false,
       maxWorkers: 1,
       reporters: [{}],

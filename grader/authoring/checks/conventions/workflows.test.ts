@@ -61,5 +61,7 @@ test("the nightly jobs cover each step of the full run, and each shard of its te
   expect(shards).toEqual(shards.map((_, index) => `--shard=${index + 1}/${shards.length} test`));
   const named = shares.flatMap((share) => share.split(" "));
   const steps = read(".ci/run").match(/(?<=^step_)[\w-]+/gm);
-  expect(steps?.filter((step) => !named.includes(step))).toEqual(["system", "install", "class-marks"]);
+  // The full run grades the alternatives among its tests.
+  const others = ["system", "install", "alternatives", "class-marks"];
+  expect(steps?.filter((step) => !named.includes(step))).toEqual(others);
 });
