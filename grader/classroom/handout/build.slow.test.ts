@@ -32,7 +32,7 @@ const projectFiles = ["docs", "grader", "lib", "solutions"].flatMap((folder) =>
 beforeAll(async () => {
   for (const suites of suiteModes) {
     const book = suites === "none" ? undefined : Buffer.from("a book");
-    trees.set(suites, await buildHandout(projectRoot, { chapters, suites }, book));
+    trees.set(suites, await buildHandout(projectRoot, { chapters, suites }, book, secretsByMode.get(suites)));
   }
 });
 
@@ -200,7 +200,12 @@ test("a handout counts the parts that its class assigns", () =>
     await expect(selectWork(projectRoot, { class: folder, chapters: "02" })).rejects.toThrow("got 02-why");
     await expect(selectWork(projectRoot, { chapters: "08.9" })).rejects.toThrow("has no part 08.9");
     const work = await selectWork(projectRoot, { class: folder, chapters: "08" });
-    const tree = await buildHandout(projectRoot, { ...work, suites: "sealed" });
+    const tree = await buildHandout(
+      projectRoot,
+      { ...work, suites: "sealed" },
+      undefined,
+      secretsByMode.get("sealed"),
+    );
     expect(String(tree.get("README.md"))).toContain("the parts that count are 08.1, 08.2.");
     writeHandout(join(folder, "handout"), tree);
     const rubric = await loadRubric(join(folder, "handout"), "08-clocks");
