@@ -273,7 +273,7 @@ test("a capped penalty keeps a chapter open until maxDays", () => {
   );
 });
 
-test("entering or raising a score never lowers a total, and there is none until all are in", () => {
+test("entering or raising a score never lowers a total, and there is none until all are in", async () => {
   const student = { login: "ada", name: "Ada" };
   const columns = ["written-1", "written-2", "written-3", "exam"];
   const column = fc.constantFrom(...columns);
@@ -291,7 +291,7 @@ test("entering or raising a score never lowers a total, and there is none until 
     own.set(raised, (own.get(raised) ?? 0) + gain);
     expect(computeCourseTotal(folder, student, [], [])?.minPercent).toBeGreaterThanOrEqual(before.minPercent);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 const withExam = (exam: object, name = "exam") => ({

@@ -443,14 +443,14 @@ test("the members of a team spend their own late days", async () => {
   expect(grades).toMatch(/,ada,,18\s.*,bob,,20\s/s);
 });
 
-test("the solution is released exactly when nobody can earn points any more, under any policy", () => {
+test("the solution is released exactly when nobody can earn points any more, under any policy", async () => {
   const count = (max: number) => fc.integer({ min: 0, max });
   const late = fc.record(
     { percentPerDay: fc.constantFrom(0, 10, 30, 50, 100), maxDays: count(8), graceDays: count(4) },
     { requiredKeys: ["percentPerDay"] },
   );
   const options = fc.record({ late }, { requiredKeys: [] });
-  fc.assert(
+  await fc.assert(
     fc.property(options, count(4), count(40), (changes, days, halfDays) => {
       const extensions = days > 0 ? [{ for: "bob", days }] : [];
       const rules = { chapters: { "01": { due, solutions: due } }, extensions, ...changes };

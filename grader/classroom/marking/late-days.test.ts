@@ -46,7 +46,7 @@ const distance = (minDays: number, maxDays: number) =>
     .tuple(between(minDays, maxDays), between(-8, 8))
     .map(([days, steps]) => (1440 * days + 10 * steps) * 60_000);
 
-test("a late day ends where addDays says, so a chapter closes when the last one does", () => {
+test("a late day ends where addDays says, so a chapter closes when the last one does", async () => {
   const property = fc.property(clockChange, distance(-2, 0), between(0, 3), (zone, dueMs, days) => {
     const clock = { ...zone, due: toLocalTime(zone.changeMs + dueMs, zone) };
     const endMs = addDays(getDeadlineEndMs(clock.due), days, clock);
@@ -55,7 +55,7 @@ test("a late day ends where addDays says, so a chapter closes when the last one 
       days + 1,
     ]);
   });
-  fc.assert(property, options);
+  await fc.assert(property, options);
 });
 
 const logins = ["ada", "bob", "cy"];
@@ -156,7 +156,7 @@ function markTerm({ zone, chapters, teams, late, submissions, extensions }: Term
 const getTotal = (marks: readonly { points: number | undefined }[]) =>
   roundPoints(sum(marks.map(({ points = 0 }) => points)));
 
-test("adding a submission or an extension never lowers anybody's total", () => {
+test("adding a submission or an extension never lowers anybody's total", async () => {
   const property = fc.property(term, submission, extension, (before, work, granted) => {
     const totals = markTerm(before).map(getTotal);
     for (const change of [
@@ -166,10 +166,10 @@ test("adding a submission or an extension never lowers anybody's total", () => {
       for (const [i, marks] of markTerm({ ...before, ...change }).entries())
         expect(getTotal(marks)).toBeGreaterThanOrEqual(totals[i]!);
   });
-  fc.assert(property, options);
+  await fc.assert(property, options);
 });
 
-test("each total is the best that any choice of submissions and late days gives", () => {
+test("each total is the best that any choice of submissions and late days gives", async () => {
   const property = fc.property(term, (generated) => {
     const { percentPerDay, maxDays, graceDays } = generated.late;
     const deadlines = generated.chapters.map(({ dueMs }) => dueMs);
@@ -206,5 +206,5 @@ test("each total is the best that any choice of submissions and late days gives"
       expect(spent + (marks[0]?.lateDays?.left ?? 0)).toBe(graceDays);
     }
   });
-  fc.assert(property, options);
+  await fc.assert(property, options);
 });

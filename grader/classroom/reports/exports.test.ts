@@ -68,10 +68,10 @@ test("in the Canvas and Moodle files, only a held mark is empty, which erases an
   expect(rows[1]?.[4]).toContain("It was 2 days late, which costs 20% and leaves 4.");
 });
 
-test("whichever marks are missing, every other mark is exported, and no cell is empty", () => {
+test("whichever marks are missing, every other mark is exported, and no cell is empty", async () => {
   const columns = [column, { ...column, slug: "91-queue", title: "Queue", due: undefined }];
   const cell = fc.constantFrom(undefined, 0, 7);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(cell, cell), { maxLength: 5 }), (table) => {
       const policy = { chapters: { 90: {}, 91: {} } };
       const assignments = groupIntoAssignments({ ...gradebook.folder, policy }, columns);
@@ -119,9 +119,9 @@ test("Moodle's feedback doesn't quote the grader's errors, which could reveal a 
   expect(csv).not.toContain("k17");
 });
 
-test("no cell is a formula, whichever separator the spreadsheet expects", () => {
+test("no cell is a formula, whichever separator the spreadsheet expects", async () => {
   const hostile = fc.string({ unit: fc.constantFrom(...'=+-@;,"\t\r\n a1'), maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(hostile, (text) => {
       const submission = sampleSubmission([samplePart("90.1", [""])], { source: text });
       const one = sampleGradebook("", [
