@@ -1,6 +1,6 @@
 /*
- * Runs a class's commands in this process, so that a test can afford thousands. The reader of uploads runs without its sandbox,
- * and a submission earns what its files say (see test-platform.ts). Everything else is real.
+ * Runs a class's commands in this process, so that a test can afford thousands. By default, the reader of uploads runs without its
+ * sandbox, and a submission earns what its files say (see test-platform.ts). Everything else but the folder's lock is real.
  */
 
 import fs from "node:fs";
@@ -75,14 +75,27 @@ function gradeByComments({ chapter, files, parts }: GradingJob): JobOutcome {
   return { parts: outcomes, explanations: {} };
 }
 
+const unlocked = { lockFolder: async () => true };
 const replacements = {
   "#engine/runner/sandbox/confined.ts": { runConfined: runUnconfined },
-  "#support/folder-lock.ts": { lockFolder: async () => true },
+  "#support/folder-lock.ts": unlocked,
   "#classroom/grading/run-job.ts": {
     createVerifiedSandboxCommand: async () => ({}),
     runJob: async (_: string, job: GradingJob) => gradeByComments(job),
   },
 };
+
+/** Grades in a real sandbox, but verifies that only once, and never repeats a job. The course's suites must not change. */
+async function reuseRealGrading() {
+  const { createVerifiedSandboxCommand, runJob } = await import("#classroom/grading/run-job.ts");
+  const outcomes = new Map<string, Promise<JobOutcome>>();
+  let sandbox: ReturnType<typeof createVerifiedSandboxCommand> | undefined;
+  return {
+    createVerifiedSandboxCommand: () => (sandbox ??= createVerifiedSandboxCommand()),
+    runJob: (...[root, job, command]: Parameters<typeof runJob>) =>
+      outcomes.getOrInsertComputed(JSON.stringify({ ...job, label: "" }), () => runJob(root, job, command)),
+  };
+}
 
 /** Runs commands on a course. */
 export interface TestCommands {
@@ -93,10 +106,13 @@ export interface TestCommands {
 }
 
 /** Loads the commands for the course at `root`. */
-export async function loadTestCommands(root: string): Promise<TestCommands> {
+export async function loadTestCommands(root: string, { usesSandboxes = false } = {}): Promise<TestCommands> {
+  const mocks = usesSandboxes
+    ? { "#support/folder-lock.ts": unlocked, "#classroom/grading/run-job.ts": await reuseRealGrading() }
+    : replacements;
   vi.resetModules();
   vi.stubEnv("WORKBOOK_ROOT", root);
-  for (const [path, exports] of Object.entries(replacements)) vi.doMock(path, () => exports);
+  for (const [path, exports] of Object.entries(mocks)) vi.doMock(path, () => exports);
   const commands = {
     grade: await import("./commands/class-grade.ts"),
     undo: await import("./commands/class-undo.ts"),
@@ -123,7 +139,7 @@ export async function loadTestCommands(root: string): Promise<TestCommands> {
       }
     },
     close() {
-      for (const path of Object.keys(replacements)) vi.doUnmock(path);
+      for (const path of Object.keys(mocks)) vi.doUnmock(path);
       vi.unstubAllEnvs();
       vi.resetModules();
     },

@@ -1,13 +1,14 @@
-/* Each way in which work can go uncounted, through the command. ../../cli/generated-terms.slow.test.ts combines them at random. */
+/* Each way in which work can go uncounted, through the command. generated-terms.slow.test.ts combines them at random. */
 
 import { cpSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeEach, expect, inject, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, inject, test } from "vitest";
+import { sampleWork, TestClass } from "#classroom/grading/test-class.ts";
+import { describeConfined } from "#classroom/intake/test-exports.ts";
+import type { GradingPolicy } from "#classroom/settings/policy.ts";
 import { removePath } from "#support/move-file.ts";
 import { readOutputSync } from "#support/subprocess.ts";
-import { sampleWork, TestClass } from "../grading/test-class.ts";
-import { describeConfined } from "../intake/test-exports.ts";
-import type { GradingPolicy } from "../settings/policy.ts";
+import { loadTestCommands } from "./test-commands.ts";
 
 const due = "2024-02-14T23:59:00Z";
 const later = "2024-02-21T23:59:00Z";
@@ -16,7 +17,14 @@ const policy = { timeZone: "UTC", chapters, late: { percentPerDay: 10, maxDays: 
 const roster = "login,name,id\nada,Ada Adler,1\nbob,Bob Brook,2\ncy,Cy Chen,3";
 const course = new TestClass(policy, roster);
 const { add: full, offByOne: half } = sampleWork;
-afterAll(() => course.close());
+const commands = await loadTestCommands(course.root, { usesSandboxes: true });
+const originalFolder = process.cwd();
+beforeAll(() => process.chdir(course.path));
+afterAll(() => {
+  process.chdir(originalFolder);
+  commands.close();
+  course.close();
+});
 
 beforeEach(() => {
   for (const name of ["class/gradebook", "class/reports", "first", "second", "third"])
@@ -29,9 +37,8 @@ let output = "";
 
 /** Runs `class grade`, and returns its exit status with the exported marks of a chapter, as in "2: 10 held 0". */
 async function grade(args = "", number = "90"): Promise<string> {
-  const outcome = await course.run(
-    `class grade --class=class ${args && `${args.trim()} --taken=now`}`.trim(),
-  );
+  const words = args ? [...args.trim().split(" "), "--taken=now"] : [];
+  const outcome = await commands.run(new Date(), "grade", "--class=class", ...words);
   output = outcome.output;
   const [, , ...rows] = course.read(`class/reports/canvas/${number}-counter.csv`).trim().split("\r\n");
   return `${outcome.status}: ${rows.map((row) => row.split(",")[5] || "held").join(" ")}`;
