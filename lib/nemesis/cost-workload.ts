@@ -82,6 +82,8 @@ export interface CostWorkload<Impl, Message = unknown> {
   /** A further figure that a target needs, and the rate at which to measure it. */
   readonly busy?: { readonly perSecond: number; readonly measure: "syncs" | "p99Ms" };
   readonly targets?: readonly CostTarget[];
+  /** The other parts, such as "10.2", that the code must pass for any target to count. */
+  readonly requiredParts?: readonly string[];
   readonly openProblem?: OpenProblem<Impl, Message>;
   /** Creates the nodes, any applications that stand in for their peers, and the checks that every measured run must pass. */
   createCluster(): Pick<Cluster<Impl>, "nodes" | "applications" | "invariants">;

@@ -225,6 +225,18 @@ test("a sync on a tick counts if it makes the request's row durable", async () =
   expect(costs.skippedReplica).toBeUndefined();
 });
 
+test("a fast participant reaches no target of 10.4 while it fails 10.2", async () => {
+  const slug = "10-two-phase-commit";
+  const overlay = buildVariantOverlay(projectRoot, slug, "held-messages");
+  const folder = createTestFolder();
+  const text = readFileSync(join(overlay[0]!, "participant.ts"), "utf8");
+  writeFileSync(join(folder, "participant.ts"), text.replace("action.amount < 0", "action.amount < -1"));
+  const costs = await measure(slug, "transfer", [folder, ...overlay]);
+  expect(readValues(costs)["capacity.perSecond"]).toBeGreaterThanOrEqual(400);
+  expect(countReached(costs)).toBe(0);
+  expect(formatCosts(slug, costs).join("\n")).toContain("this code fails 10.2");
+});
+
 test("a Raft that announces each commit shows those messages", async () => {
   expect(readValues(await measureVariant("12-raft", "core-and-driver"))["alone.messages"]).toBe(8);
 });

@@ -92,7 +92,7 @@ async function handleRequest(request: BrowserWorkerRequest): Promise<void> {
     post({ event: "passing-run", run: await findPassingRun(request.request) });
   } else if (request.type === "measure") {
     const { measure } = await import("#engine/replay/costs/measurements.ts");
-    post({ event: "measured", result: measure(request, await importScenarios(slug), getSubmission()) });
+    post({ event: "measured", result: await measure(request, await importScenarios(slug), getSubmission()) });
   } else if (request.type === "record-run") {
     const { recordReplay } = await import("#engine/replay/passing-run.ts");
     post({ event: "recorded", recording: await recordReplay(slug, request.replay, request.untilMs) });

@@ -92,6 +92,8 @@ export interface MeasuredCosts {
   };
   /** A replica that never synced the lone operation. Leaving work undone reaches no target. */
   readonly skippedReplica?: string | undefined;
+  /** Another part that tests the same code, and fails. That rules out every target too. */
+  readonly failingPart?: string;
 }
 
 /** The reason why a measurement has no result. */

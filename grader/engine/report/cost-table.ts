@@ -27,7 +27,7 @@ const formatRate = (perSecond: number) => formatFigure("capacity.perSecond", per
 
 /** Sets an open problem's figure beside our best. */
 export function describeOpenResult(perSecond: number, bestPerSecond: number): string {
-  return `Your capacity is ${formatRate(perSecond)}, and our best is ${formatRate(bestPerSecond)}.`;
+  return `Under this load, your capacity is ${formatRate(perSecond)}, and our best is ${formatRate(bestPerSecond)}.`;
 }
 
 /** Formats a time in every second as a share of it. */
@@ -106,7 +106,9 @@ export function summarizeFigures({ values, reachedCount }: SavedFigures): string
 }
 
 /** Says how many targets have been reached. */
-export function describeProgress({ targets, skippedReplica }: MeasuredCosts): string {
+export function describeProgress({ targets, skippedReplica, failingPart }: MeasuredCosts): string {
+  if (failingPart)
+    return `No target counts, because this code fails ${failingPart}. Grade that part to see why.`;
   if (skippedReplica) return `No target counts, because ${skippedReplica} never syncs a lone request's data.`;
   return `${targets.filter(({ isReached }) => isReached).length} of ${targets.length} targets reached.`;
 }

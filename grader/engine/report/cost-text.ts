@@ -42,7 +42,7 @@ export function formatCosts(slug: string, costs: PartCosts, code: MeasuredCode =
   const { operation, note, figures, profile, targets } = costs;
   const alone = figures.find(({ measure }) => measure === "latencyMs") as MeasuredRun;
   const next = targets.find(({ isReached }) => !isReached);
-  const goal = next ? ` Next is ${next.heading}. ${describeLimits(next, costs)}` : "";
+  const goal = next && !costs.failingPart ? ` Next is ${next.heading}. ${describeLimits(next, costs)}` : "";
   return [
     ...wrap(`Cost of each ${operation}. ${note}`.trim(), indent),
     ...formatCostRows(costs).split("\n").map(addIndent),

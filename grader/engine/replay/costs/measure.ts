@@ -14,6 +14,7 @@ import { getPercentile } from "#support/percentile.ts";
 import type { CostRequest, TimedOperation } from "./cost-run.ts";
 import { findWork, locateOperation } from "./find-work.ts";
 import { catchFailedRun, createRunner, type FinishedRun, type LoadRunner } from "./finished-run.ts";
+import { guardTargets } from "./guard-targets.ts";
 import { findCriticalPath, profileNodes } from "./profile.ts";
 
 /** A heartbeat can get in a lone operation's way, and election timeouts are random, so these figures are medians. */
@@ -162,11 +163,18 @@ export function measureWorkload(request: CostRequest, workload: CostWorkload<unk
 }
 
 /** Returns a submission's figures with ours, and the targets that it reaches. It leaves out syncs if neither design has any. */
-export function measureCosts(request: CostRequest, chapter: ScenariosModule, submission: unknown): PartCosts {
+export async function measureCosts(
+  request: CostRequest,
+  chapter: ScenariosModule,
+  submission: unknown,
+): Promise<PartCosts> {
   const workload = chapter.workloads?.[request.workload];
   const ours = chapter.ourCosts?.[request.workload];
   if (!workload || !ours) return { problem: `This chapter has no workload "${request.workload}".` };
-  return catchFailedRun(() => compareCosts(workload, measureWorkload(request, workload, submission), ours));
+  const costs = catchFailedRun(() =>
+    compareCosts(workload, measureWorkload(request, workload, submission), ours),
+  );
+  return await guardTargets(costs, request.slug, workload.requiredParts ?? [], submission as object);
 }
 
 function compareCosts(

@@ -5,7 +5,9 @@ import { measureCosts, measureOpenProblem, repeatProfile } from "./measure.ts";
 const measurements = { costs: measureCosts, openProblem: measureOpenProblem, profile: repeatProfile };
 
 export type MeasurementName = keyof typeof measurements;
-export type MeasurementResult<Name extends MeasurementName> = ReturnType<(typeof measurements)[Name]>;
+export type MeasurementResult<Name extends MeasurementName> = Awaited<
+  ReturnType<(typeof measurements)[Name]>
+>;
 
 export interface MeasurementCall<Name extends MeasurementName = MeasurementName> {
   readonly name: Name;

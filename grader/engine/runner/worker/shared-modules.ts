@@ -24,4 +24,5 @@ export * from "./console.ts";
 export * from "./explain-error.ts";
 export * from "./liveness/progress.ts";
 export * from "./module-loader.ts";
+export * from "./sharing.ts";
 export * from "./test-outcome.ts";

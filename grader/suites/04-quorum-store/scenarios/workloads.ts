@@ -61,7 +61,7 @@ const put: CostWorkload<Exercise, Message> = {
     { heading: "Target 1: A faster lone Put", file: "replica.ts", limits: { "alone.latencyMs": 8.5 } },
     { heading: "Target 2: 500 Puts a second", file: "replica.ts", limits: { "capacity.perSecond": 500 } },
     {
-      heading: "Target 3: Fewer messages, and a shorter tail",
+      heading: "Target 3: Fewer messages, without a long tail",
       file: "replica.ts",
       limits: { "alone.messages": 6, "slow.p99Ms": 20 },
     },

@@ -97,6 +97,7 @@ export const workloads = {
       () => [checkCommitClaims(["c", "p1", "p2"]), new DecisionMonitor()],
     ),
     busy: { perSecond: 200, measure: "syncs" },
+    requiredParts: ["10.2", "10.3"],
     targets: [
       {
         heading: "Target 1: 400 transfers a second",

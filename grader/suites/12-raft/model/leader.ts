@@ -171,8 +171,11 @@ export class LeaderRules implements OwnTerm {
     if (!this.isOver && !(leaderCommit >= Math.min(state.minCommit, getEndIndex(request))))
       fail(
         anomalies.staleCommitIndex.of(self),
-        `${self} leads term ${this.term}, and knows that entry ${state.minCommit} is committed. ` +
-          `Expected its AppendEntries to say so, got leaderCommit ${leaderCommit}`,
+        this.#storedIndex < state.minCommit
+          ? `${self} leads term ${this.term}, and hasn't synced entry ${state.minCommit}. ` +
+              `Expected it to do so within ${lagMs} ms, and then to report it as committed, got leaderCommit ${leaderCommit}`
+          : `${self} leads term ${this.term}, and knows that entry ${state.minCommit} is committed. ` +
+              `Expected its AppendEntries to say so, got leaderCommit ${leaderCommit}`,
       );
   }
 
