@@ -12,6 +12,7 @@ import { loadStoreChapters } from "./load-chapters.ts";
 import { loadStore } from "./stores/registry.ts";
 import { connect, runSql } from "./test-cluster.ts";
 import { ClusterProcess, clientsAreServed, listChildren } from "./test-process.ts";
+import { createClusterCodec, HttpConnection } from "./workload/http-client.ts";
 
 test("stays available and linearizable when the leader is killed", async () => {
   const terminal = new ClusterProcess("12");
@@ -72,8 +73,8 @@ test.each(inject("tier") === "full" ? ["14", "19"] : ["14"])(
   async (chapter) => {
     const terminal = new ClusterProcess(chapter);
     await terminal.waitForOutput(/Type help/);
-    const port = Number(/psql .* -p (\d+)/.exec(terminal.output)?.[1]);
-    let client = await connect(port);
+    const { port, password } = terminal;
+    let client = await connect(/postgresql:\S+/.exec(terminal.output)![0]);
     await client.query("CREATE TABLE accounts (id TEXT PRIMARY KEY, balance DECIMAL)");
     await client.query("INSERT INTO accounts (id, balance) VALUES ('A', 500), ('B', 500)");
     await client.query("BEGIN");
@@ -90,7 +91,7 @@ test.each(inject("tier") === "full" ? ["14", "19"] : ["14"])(
     terminal.type("locks");
     await terminal.waitForOutput(/accounts\/B on s1: locked .* to write \(B,600\), primary accounts\/A/);
     await terminal.waitForOutput(/another node: .* -p \d+/);
-    client = await connect(Number(/another node: .* -p (\d+)/.exec(terminal.output)?.[1]));
+    client = await connect(Number(/another node: .* -p (\d+)/.exec(terminal.output)?.[1]), password);
     const { rows } = await client.query("SELECT * FROM accounts");
     expect(rows).toEqual([
       { id: "A", balance: "400" },
@@ -116,7 +117,10 @@ test("chapter 19's database keeps a row when its replica moves and two of its th
   const members = placement.exec(terminal.output)!.slice(1);
   const ids = ["n1", "n2", "n3", "n4"];
   const [from, other] = members as [string, string];
-  const client = await connect(Number(new RegExp(`${members[2]} +port (\\d+)`).exec(terminal.output)?.[1]));
+  const client = await connect(
+    Number(new RegExp(`${members[2]} +port (\\d+)`).exec(terminal.output)?.[1]),
+    terminal.password,
+  );
   // This key is on s1.
   await client.query("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (3)");
   for (const [, group, nodes = ""] of [...terminal.output.matchAll(/(\w+) on ((?:n\d ?){3})/g)]) {
@@ -141,7 +145,8 @@ test.runIf(inject("tier") === "full")("a range that splits under a lock survives
   const terminal = new ClusterProcess("19", "--database=split");
   terminal.type("status");
   await terminal.waitForOutput(/n3 +port/);
-  const open = (id: string) => connect(Number(new RegExp(`${id} +port (\\d+)`).exec(terminal.output)?.[1]));
+  const open = (id: string) =>
+    connect(Number(new RegExp(`${id} +port (\\d+)`).exec(terminal.output)?.[1]), terminal.password);
   const doomed = await open("n1");
   // All of these keys are on s1.
   await doomed.query("CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT INTO t VALUES (3, 0), (6, 0)");
@@ -168,13 +173,13 @@ test.runIf(inject("tier") === "full")("a range that splits under a lock survives
 test("a migration survives a gateway crash, after which the old store can be shut down", async () => {
   const terminal = new ClusterProcess("18");
   await terminal.waitForOutput(/Type help/);
-  const url = `http://127.0.0.1:${/-p (\d+)/.exec(terminal.output)?.[1]}/x`;
-  await expect.poll(async () => (await fetch(url, { method: "PUT", body: "7" })).ok).toBe(true);
+  const connectOverHttp = () => new HttpConnection(createClusterCodec(terminal.password), [terminal.port]);
+  await expect.poll(() => connectOverHttp().request({ type: "put", key: "x", value: "7" })).toEqual({});
   terminal.type("load 2", "kill n3", ...fullMigration, "start n3");
   await terminal.waitForOutput(/"cutover newOnly" is complete/);
   terminal.type("kill n1");
   await terminal.waitForOutput(/wrote every key again, .* after the loss of n1/);
-  expect((await (await fetch(url)).text()).trim()).toBe("7");
+  expect(await connectOverHttp().request({ type: "get", key: "x" })).toEqual({ answer: "7" });
   terminal.type("quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toContain("Valid: ");
