@@ -1,9 +1,19 @@
 import { RetryNotice } from "../client/retry-notice.tsx";
 import { protocolFile } from "./hooks.ts";
-import { listLessonFiles } from "./lesson.ts";
+import { findLessonPlace, listLessonFiles } from "./lesson.ts";
 import { WorkbenchMenu } from "./menu.tsx";
 import { formatErrorCount } from "./type-errors.tsx";
 import type { WorkbenchModel } from "./use-workbench.ts";
+
+/** Opens a file where the reader left it. If the step edits it too, and they haven't seen it, it opens on that edit. */
+function openTab(
+  { workspace, navigation, editor, selection: { part, step } }: WorkbenchModel,
+  name: string,
+): void {
+  const isEdited = part.stepFiles?.[step ?? 0]?.includes(name);
+  if (!isEdited || editor.current?.hasShown(name)) navigation.open(name);
+  else navigation.startAt(findLessonPlace(workspace, { part, step }, name));
+}
 
 /** Renders the tabs of the part's files, and the menu. Any other file has a tab only while it is open. */
 export function CodeBar(model: WorkbenchModel) {
@@ -27,7 +37,7 @@ export function CodeBar(model: WorkbenchModel) {
               type="button"
               role="tab"
               aria-selected={name === file}
-              onClick={() => model.openTab(name)}
+              onClick={() => openTab(model, name)}
             >
               {name}
             </button>

@@ -83,12 +83,6 @@ export function useWorkbench(props: WorkbenchProps) {
     if (!hasRoomForBoth()) showPanel(undefined);
     navigation.open(name, { line }, text);
   };
-  /** Opens a file where the reader left it. If the step edits it too, and they haven't seen it, it opens on that edit. */
-  const openTab = (name: string) => {
-    const isEdited = lesson.part.stepFiles?.[lesson.step ?? 0]?.includes(name);
-    if (!isEdited || codeEditor.editor.current?.hasShown(name)) navigation.open(name);
-    else navigation.startAt(findLessonPlace(workspace, lesson, name));
-  };
   useLayoutEffect(() => {
     if (target?.part) submit(false);
   }, [target]);
@@ -108,18 +102,7 @@ export function useWorkbench(props: WorkbenchProps) {
   }, [explained?.result, grading.kind === "done" && grading.isFinal, file, pass, isEdited]);
 
   const state = { workspace, rubric, files, file, navigation, panel, language, typeErrors, selection, pass };
-  return {
-    ...state,
-    ...graded,
-    ...codeEditor,
-    ...marks,
-    isOutdated,
-    costs,
-    showPanel,
-    submit,
-    goTo,
-    openTab,
-  };
+  return { ...state, ...graded, ...codeEditor, ...marks, isOutdated, costs, showPanel, submit, goTo };
 }
 
 /** Saves the cursor when the reader leaves the page. */

@@ -4,26 +4,22 @@
  */
 
 import { hash } from "node:crypto";
-import { mkdirSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import type { Connect, Plugin } from "vite";
-import { statePath } from "#engine/course/paths.ts";
-import { createSecret, isSameSecret, loadSecret } from "#support/secrets.ts";
+import { createSecret, isSameSecret } from "#support/secrets.ts";
 
 /** Browsers keep no cookie for longer than 400 days. */
 const cookieSeconds = 400 * 24 * 60 * 60;
 
-/** The login of one workbook. Its key is saved, so that bookmarks and open pages work after a restart. */
+/** The login of one run of the server. The key ends with the run, since an open page sends it to whoever takes the port next. */
 export class BookLogin {
-  readonly key: string;
+  readonly key: string = createSecret();
   /** The name and value of the cookie. Every port of a host gets the same cookies, so each workbook has its own name. */
   readonly cookie: string;
   #singleUseKey: string | undefined;
 
   constructor(root: string) {
-    mkdirSync(statePath(root), { recursive: true });
-    this.key = loadSecret(statePath(root, "book-key"));
-    this.cookie = `workbook-${hash("sha256", this.key).slice(0, 8)}=${this.key}`;
+    this.cookie = `workbook-${hash("sha256", root).slice(0, 8)}=${this.key}`;
   }
 
   /** Returns a key for the browser's command line, which other users can list for as long as the browser runs. */

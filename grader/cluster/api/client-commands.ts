@@ -1,6 +1,6 @@
 /*
  * The commands and URLs that connect other clients to a node. On Linux and macOS, every user can list the arguments of every
- * process, so there the password goes into a variable, except for curl, which erases it. Windows hides other users'
+ * process, so there the password goes into a variable, or through the shell's own `echo`. Windows hides other users'
  * arguments, and its two shells set variables in different ways.
  *
  * The host is never "localhost", because clients would first try its IPv6 address, where another user could be listening.
@@ -30,10 +30,10 @@ export function listSqlClients(port: number, password: string): string[] {
 export function listKeyValueClients(port: number, password: string): string[] {
   const redis = isWindows ? `redis-cli -a ${password}` : `REDISCLI_AUTH=${password} redis-cli`;
   // In Windows PowerShell 5.1, plain `curl` is an alias of a different command.
-  const curl = isWindows ? "curl.exe" : "curl";
+  const curl = isWindows ? `curl.exe -u workbook:${password}` : `echo user=workbook:${password} | curl -K -`;
   return [
     `${redis} -c -p ${port} set x 7`,
-    `${curl} --location-trusted -u workbook:${password} ${loopback}:${port}/x`,
+    `${curl} --location-trusted ${loopback}:${port}/x`,
     `For a driver: redis://default:${password}@${loopback}:${port}`,
   ];
 }

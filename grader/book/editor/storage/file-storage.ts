@@ -147,6 +147,10 @@ export function createFolderStorage(slug: string): FileStorage {
       );
     });
     if (response.ok) return (await response.json()) as T;
+    if (response.status === 401)
+      throw new Error(
+        "The book's server has a new key. In another tab, open the whole address that npm start printed.",
+      );
     if (response.status === 507) throw new Error("Your disk is full, so free some space.");
     throw new Error(`The book's server can't access exercises/${slug}. See the terminal for the reason.`);
   };
