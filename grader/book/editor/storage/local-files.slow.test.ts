@@ -179,6 +179,8 @@ describeBook("under npm start, the editor never loses work", () => {
     for (const name of ["See the difference", "Restore the version before"])
       await page.getByRole("button", { name }).click();
     await expectOnDisk("// typed first");
+    // The server restores the file before the editor shows it, and typing in between would be a conflict.
+    await expectCode(page, "// typed first");
     await replaceCode(page, "// typed last");
     await expectOnDisk("// typed last");
     // The next visit may be on another port, which has none of this page's storage.
