@@ -5,11 +5,13 @@
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "#support/attempt.ts";
 import { replaceFile } from "#support/move-file.ts";
 import { serializeDependencies } from "../compiler/dependencies.ts";
 import type { CompiledSubmission } from "../compiler/submission.ts";
 import { getChapterBundles } from "../course/chapters.ts";
 import { cachePath, projectRoot } from "../course/paths.ts";
+import { sum } from "./score.ts";
 
 /** What a result depends on. */
 export interface ResultInputs {
@@ -19,13 +21,6 @@ export interface ResultInputs {
   readonly environment: string;
   /** Everything else, such as the seed, as JSON data. */
   readonly settings: unknown;
-}
-
-interface CacheEntry {
-  readonly key: string;
-  /** The exports that the run used. Without them, it depends on the whole submission. */
-  readonly usedExports?: readonly string[] | undefined;
-  readonly value: unknown;
 }
 
 /** Each file keeps its newest entries, so that undoing an edit costs nothing. A diagnosis can have a long trace. */
@@ -69,39 +64,37 @@ export class ResultCache {
 
   /** Returns the value that was saved under a name, such as "05.2", for inputs that differ only where it didn't look. */
   find<Value>(name: string, inputs: ResultInputs): Value | undefined {
-    const entries = this.#read(name).filter(({ key }) => this.#ownKeys?.has(key) ?? true);
     // A key hashes all of the code, and most entries have used the same exports.
     const keys = new Map<string, string>();
-    const isMatch = ({ key, usedExports }: CacheEntry) =>
-      key === keys.getOrInsertComputed(JSON.stringify([usedExports]), () => computeKey(inputs, usedExports));
-    return entries.find(isMatch)?.value as Value | undefined;
+    for (const line of this.#readLines(name)) {
+      const [checksum, key = "", exports = "", value = ""] = line.split("\t");
+      const compute = () => attempt(() => computeKey(inputs, JSON.parse(exports) ?? undefined)) ?? "";
+      if (this.#ownKeys?.has(key) === false || key !== keys.getOrInsertComputed(exports, compute)) continue;
+      if (checksum === hash(name + key + value)) return JSON.parse(value);
+    }
+    return undefined;
   }
 
-  /** Saves a value, which must be JSON data. */
+  /** Saves a value, which must be JSON data. Without `usedExports`, it depends on the whole submission. */
   save(name: string, inputs: ResultInputs, value: unknown, usedExports?: readonly string[]): void {
     const key = computeKey(inputs, usedExports);
-    const entries = [
-      { key, usedExports, value },
-      ...this.#read(name).filter((entry) => entry.key !== key),
+    const text = JSON.stringify(value);
+    const lines = [
+      [hash(name + key + text), key, JSON.stringify(usedExports ?? null), text].join("\t"),
+      ...this.#readLines(name).filter((line) => !line.includes(key)),
     ].slice(0, maxEntries);
-    while (entries.length > 1 && JSON.stringify(entries).length > maxFileLength) entries.pop();
-    const text = JSON.stringify(entries);
-    const path = join(this.#folder, name);
+    while (lines.length > 1 && sum(lines.map(({ length }) => length)) > maxFileLength) lines.pop();
     try {
       mkdirSync(this.#folder, { recursive: true });
-      replaceFile(path, `${hash(name + text)}\n${text}`);
+      replaceFile(join(this.#folder, name), lines.join("\n"));
       this.#ownKeys?.add(key);
     } catch {
       // The verdict doesn't need the cache.
     }
   }
 
-  #read(name: string): CacheEntry[] {
-    try {
-      const [checksum, text = ""] = readFileSync(join(this.#folder, name), "utf8").split("\n");
-      return checksum === hash(name + text) ? JSON.parse(text) : [];
-    } catch {
-      return [];
-    }
+  /** Each entry is a line of a checksum, a key, the used exports and the value, so that only a match has to be parsed. */
+  #readLines(name: string): string[] {
+    return attempt(() => readFileSync(join(this.#folder, name), "utf8").split("\n")) ?? [];
   }
 }
