@@ -126,8 +126,12 @@ export class LifeClients<Message, Life extends ServingSystem<Message> = ServingS
         const message = received as Message;
         const response = this.life.respond?.(message, id);
         if (response) ctx.send(from, response);
-        const answered = this.#waiting.entries().filter(([, { step }]) => matches(step.reply, message, id));
-        for (const [attempt, { steps, step }] of answered.toArray()) {
+        const answered: [AttemptedOperation<Message>, WaitingOperation<Message>][] = [];
+        // Hundreds may be waiting, and an iterator's `filter` took a tenth of the time of a test under load.
+        this.#waiting.forEach((waiting, attempt) => {
+          if (matches(waiting.step.reply, message, id)) answered.push([attempt, waiting]);
+        });
+        for (const [attempt, { steps, step }] of answered) {
           attempt.reply = message;
           attempt.lastMs = this.sim.now;
           if (matches(step.ok ?? {}, message, id)) this.#takeStep(attempt, steps, message);
