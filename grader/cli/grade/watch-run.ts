@@ -73,7 +73,8 @@ export class WatchRun {
     await this.#grade([part], {
       blockingTest: findLastFailures(this.#request).find((last) => last.part === part.part),
       onFailingStep: needsFullReport(this.#request) ? undefined : onFailingStep,
-      onExperiment: prepare,
+      // Any earlier, this would hold up the recheck's result.
+      onRecheck: prepare,
       onStart: prepare,
     });
   }
@@ -112,7 +113,7 @@ export class WatchRun {
 
   async #grade(
     parts: readonly PartRubric[],
-    options: GradingSessionOptions & Pick<ProcessWorkerOptions, "onStart" | "onExperiment">,
+    options: GradingSessionOptions & Pick<ProcessWorkerOptions, "onStart">,
   ): Promise<void> {
     const { getLastPassedSteps } = this.#getContext(this.#rubric.chapter);
     const session: GradingSession = createTerminalSession(this.#grader, {
@@ -120,6 +121,7 @@ export class WatchRun {
       ...options,
       getLastPassedSteps: needsFullReport(this.#request) ? undefined : getLastPassedSteps,
       onRecheck: (result) => {
+        options.onRecheck?.(result);
         print(formatRecheck(result));
         if (isTerminal() && getLastingText(result)) this.#header = formatRecheck(result);
       },

@@ -119,7 +119,9 @@ export function findTscCommand(): string[] {
 async function runTsc(folder: string, flags: readonly string[]): Promise<string> {
   const [program = "", ...leadingArgs] = findTscCommand();
   const args = [...leadingArgs, "-p", "tsconfig.json", "--pretty", "false", "--singleThreaded", ...flags];
-  const { cause, stdout } = await runProcess(program, args, { cwd: folder, timeoutMs: 10_000 });
+  // tsc is written in Go, and is a fifth faster if it collects garbage only when it must.
+  const env = { ...process.env, GOGC: "off", GOMEMLIMIT: "500MiB" };
+  const { cause, stdout } = await runProcess(program, args, { cwd: folder, env, timeoutMs: 10_000 });
   if (cause === "timeout")
     console.error("Type checking took too long and was stopped, so there may be unreported type errors.");
   return stdout;
