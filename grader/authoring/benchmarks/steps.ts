@@ -7,7 +7,7 @@ import { setTimeout } from "node:timers/promises";
 import type { Browser } from "playwright-core";
 import { buildStorageScript } from "#book/sample-progress.ts";
 import { logIn, startBook } from "#book/server/test-checkout.ts";
-import { languageWorkerUrl, turnToPage } from "#book/test-server.ts";
+import { gradePart, languageWorkerUrl, waitForVerdict } from "#book/test-server.ts";
 import { listOverlayFiles } from "#engine/compiler/overlay.ts";
 import { findPart, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
@@ -220,7 +220,8 @@ const gradeInPage = `new Promise((resolve) => {
     observer.disconnect();
     resolve({ stepMs, explanationMs, totalMs: performance.now() - start });
   }, { once: true });
-  document.querySelector(".page:not([hidden]) .your-turn").click();
+  const shortcut = { key: "Enter", ctrlKey: true, metaKey: navigator.platform.startsWith("Mac"), bubbles: true };
+  document.activeElement.dispatchEvent(new KeyboardEvent("keydown", shortcut));
 })`;
 
 async function measureBook(
@@ -241,8 +242,8 @@ async function measureBook(
   await page.addInitScript(buildStorageScript(Object.fromEntries(stored)));
   await logIn(page, address);
   await page.goto(new URL(`${slug}.html`, address).href);
-  await turnToPage(page, part.part);
-  await page.keyboard.press("e");
+  await gradePart(page, part.part);
+  await waitForVerdict(page);
   return await compareWaits("the book", workload, async (text) => {
     await page.getByRole("tab", { name: part.file }).click();
     await page.locator(`.cm-content[aria-label="${part.file}"]`).press("ControlOrMeta+a");
