@@ -7,7 +7,7 @@ import { setTimeout } from "node:timers/promises";
 import type { Browser } from "playwright-core";
 import { buildStorageScript } from "#book/sample-progress.ts";
 import { logIn, startBook } from "#book/server/test-checkout.ts";
-import { gradePart, languageWorkerUrl, waitForVerdict } from "#book/test-server.ts";
+import { gradePart, waitForVerdict } from "#book/test-server.ts";
 import { listOverlayFiles } from "#engine/compiler/overlay.ts";
 import { findPart, loadRubric } from "#engine/course/chapters.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
@@ -224,6 +224,15 @@ const gradeInPage = `new Promise((resolve) => {
   document.activeElement.dispatchEvent(new KeyboardEvent("keydown", shortcut));
 })`;
 
+/**
+ * Makes the page keep the code in the browser, and leave exercises/ alone. Rewriting the response would turn off the
+ * browser's cache, and so slow down every worker.
+ */
+const removeLocalAttribute = `new MutationObserver((_, observer) => {
+  document.documentElement.removeAttribute("data-local");
+  observer.disconnect();
+}).observe(document, { childList: true })`;
+
 async function measureBook(
   browser: Browser,
   address: string,
@@ -231,17 +240,12 @@ async function measureBook(
 ): Promise<BenchmarkResult[]> {
   const { slug, part, files } = workload;
   const page = await browser.newPage({ serviceWorkers: "block", reducedMotion: "reduce" });
-  // Without this attribute, the page keeps the code in the browser, and leaves exercises/ alone.
-  await page.route("**/*.html", async (route) => {
-    const response = await route.fetch({ timeout: 0 });
-    await route.fulfill({ response, body: (await response.text()).replace("<html data-local ", "<html ") });
-  });
-  // Type checking runs along with the grading, and would only add noise.
-  await page.route(languageWorkerUrl, () => {});
+  await page.addInitScript(removeLocalAttribute);
   const stored = [...files].map(([file, text]) => [`work/${slug}/${file}`, JSON.stringify({ text })]);
   await page.addInitScript(buildStorageScript(Object.fromEntries(stored)));
   await logIn(page, address);
   await page.goto(new URL(`${slug}.html`, address).href);
+  if (await page.locator("html[data-local]").count()) throw new Error("The page would write to exercises/.");
   await gradePart(page, part.part);
   await waitForVerdict(page);
   return await compareWaits("the book", workload, async (text) => {
