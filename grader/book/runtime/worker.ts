@@ -31,6 +31,7 @@ export type BrowserWorkerRequest =
   | { readonly type: "precompile"; readonly source: SubmissionSource }
   | { readonly type: "load"; readonly source: SubmissionSource; readonly settings: RunSettings }
   | { readonly type: "grade"; readonly part: string; readonly selection: TestSelection }
+  | { readonly type: "prepare-diagnosis"; readonly part: string }
   | { readonly type: "diagnose"; readonly request: DiagnosisRequest }
   | { readonly type: "find-passing-run"; readonly request: PassingRunRequest }
   | ({ readonly type: "measure" } & MeasurementCall)
@@ -87,7 +88,10 @@ async function handleRequest(request: BrowserWorkerRequest): Promise<void> {
   else if (request.type === "grade") await gradePart(request.part, request.selection);
   else if (request.type === "capture")
     post({ event: "captured", lines: await captureFailureOutput(request.failure, slug) });
-  else if (request.type === "find-passing-run") {
+  else if (request.type === "prepare-diagnosis") {
+    const { findTest } = await import("#engine/replay/generated-run.ts");
+    await findTest({ part: request.part, index: 0 }, slug);
+  } else if (request.type === "find-passing-run") {
     const { findPassingRun } = await import("#engine/replay/passing-run.ts");
     post({ event: "passing-run", run: await findPassingRun(request.request) });
   } else if (request.type === "measure") {

@@ -59,6 +59,14 @@ interface WorkerJob {
   readonly isAsGraded?: boolean;
 }
 
+/** A worker that is waiting for a job with this key. */
+interface IdleWorker {
+  readonly key: unknown;
+  readonly worker: WorkerClient;
+}
+
+type RerunOptions = Pick<DiagnosisRequest, "replacedLayers" | "omitsLines">;
+
 const defaultSettings = { seed: defaultSeed, runs: defaultRuns };
 const shortTestMs = Math.min(...limits.testMs);
 
@@ -67,7 +75,9 @@ export class BrowserWorkers implements GradingWorkers {
   readonly #submission: BookSubmission;
   readonly #onRunning: ((tests: string[]) => void) | undefined;
   readonly #workers = new Set<WorkerClient>();
-  #idle: { readonly key: unknown; readonly worker: WorkerClient } | undefined;
+  #idle: IdleWorker | undefined;
+  /** The worker for the first rerun, if it has been loaded in advance. */
+  #prepared: IdleWorker | undefined;
   readonly #knownOutcomes = new Map<string, Map<string, TestOutcome>>();
   #hasRerun = false;
   isTerminated = false;
@@ -91,6 +101,7 @@ export class BrowserWorkers implements GradingWorkers {
   ): Promise<ChapterVerdict> {
     const { rubric, source } = this.#submission;
     const job = { key: undefined, source, settings: { ...defaultSettings, stepEnds }, isAsGraded: true };
+    if (stepEnds && parts[0]) this.#prepareRerun(parts[0]);
     let shouldWarmUp = this.#hasRerun;
     return this.#runParts(rubric, parts, job, (...results) => {
       // The reader has an explanation, and may well grade again before these tests end.
@@ -105,10 +116,7 @@ export class BrowserWorkers implements GradingWorkers {
     const { rubric, source } = layer ? await this.#fetchLayer(layer) : this.#submission;
     if (!rubric || !source) return undefined;
     await onStart?.();
-    // If this test fails, its explanation is next, so another core can compile the code for that now.
-    const { lineTracking } = this.#submission;
-    if (isAsGraded(trial))
-      spareWorkers.get("reruns")?.send({ type: "precompile", source: { ...source, lineTracking } });
+    if (isAsGraded(trial)) this.#prepareRerun(part);
     const {
       parts: [verdict],
     } = await this.#runParts(rubric, [part], {
@@ -145,16 +153,32 @@ export class BrowserWorkers implements GradingWorkers {
 
   /** Lends `use` a worker for rerunning failures. It tracks lines, which would slow down the tests themselves. */
   rerunFailure<Result>(
-    { replacedLayers = [], omitsLines = false }: Pick<DiagnosisRequest, "replacedLayers" | "omitsLines">,
+    options: RerunOptions,
     use: (worker: WorkerClient) => Promise<Result>,
   ): Promise<Result> {
+    const job = this.#createRerunJob(options);
+    if (this.#prepared?.key === job.key) {
+      this.#idle?.worker.terminate();
+      this.#idle = this.#prepared;
+    } else this.#prepared?.worker.terminate();
+    this.#prepared = undefined;
     this.#hasRerun = true;
+    return this.#withWorker(job, use);
+  }
+
+  /** If a test fails, its explanation is next, so another core loads the code and the tests for that meanwhile. */
+  #prepareRerun(part: string): void {
+    if (this.#prepared || this.#hasRerun || this.isTerminated) return;
+    if (!spareWorkers.has("reruns") || navigator.hardwareConcurrency < 2) return;
+    const job = this.#createRerunJob({});
+    this.#prepared = { key: job.key, worker: this.#load(takeWorker("reruns"), job) };
+    this.#prepared.worker.send({ type: "prepare-diagnosis", part });
+  }
+
+  #createRerunJob({ replacedLayers = [], omitsLines = false }: RerunOptions): WorkerJob {
     const lineTracking = omitsLines ? undefined : this.#submission.lineTracking;
     const source = { ...replaceLayers(this.#submission.source, replacedLayers), lineTracking };
-    return this.#withWorker(
-      { key: `rerun ${replacedLayers} ${omitsLines}`, source, settings: defaultSettings },
-      use,
-    );
+    return { key: `rerun ${replacedLayers} ${omitsLines}`, source, settings: defaultSettings };
   }
 
   async #fetchLayer(layer: string) {
@@ -222,7 +246,7 @@ export class BrowserWorkers implements GradingWorkers {
     );
     if (journal.done) return suite.addJournal(journal);
     // Running out of memory ends the process that all the workers share, which looks like a hang from here.
-    for (const worker of [...spareWorkers.values(), this.#idle?.worker])
+    for (const worker of [...spareWorkers.values(), this.#idle?.worker, this.#prepared?.worker])
       worker?.abort("Another worker hung.");
     const kill = { reason: "unresponsive", testMs: getStallLimitMs(journal, limits, testMs) } as const;
     const test = job.settings.onlyTest === undefined ? journal.running : undefined;
