@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { findFile, listOverlayFiles, type Overlay } from "#engine/compiler/overlay.ts";
 import { joinWords, pluralize } from "#lib/text";
+import { attempt } from "#support/attempt.ts";
 import { displayPath } from "#support/files.ts";
 
 /** The source files of some overlays at one moment. */
@@ -24,12 +25,8 @@ export function takeSnapshot(overlays: readonly Overlay[]): SourceSnapshot {
 }
 
 function hashFile(path: string): string | undefined {
-  try {
-    return createHash("sha256").update(readFileSync(path)).digest("hex");
-  } catch {
-    // An editor may be replacing the file right now, which is no reason to stop the cluster.
-    return undefined;
-  }
+  // An editor may be replacing the file right now, which is no reason to stop the cluster.
+  return attempt(() => createHash("sha256").update(readFileSync(path)).digest("hex"));
 }
 
 /** Returns the lines that tell the user of the files that were edited, added or deleted since a snapshot, or none. */

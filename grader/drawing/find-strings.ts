@@ -1,5 +1,7 @@
 /* Looks for a client's strings in data whose layout is unknown. */
 
+import { attempt } from "#support/attempt.ts";
+
 const cache = new WeakMap<object, ReadonlySet<string>>();
 
 /**
@@ -31,9 +33,5 @@ function addStrings(data: unknown, strings: Set<string>): void {
 
 /** Parses a string as a JSON object, array or string, or returns undefined if it is none of those. */
 export function parseJson(text: string): unknown {
-  try {
-    return /^["[{]/.test(text) ? JSON.parse(text) : undefined;
-  } catch {
-    return undefined;
-  }
+  return /^["[{]/.test(text) ? attempt(() => JSON.parse(text)) : undefined;
 }

@@ -2,10 +2,10 @@
 
 import { useMemo } from "preact/hooks";
 import { isEffect, type Recording } from "#lib/trace";
+import { attempt } from "#support/attempt.ts";
 import { ChipView, Drawing } from "./cast.tsx";
 import { getChipWidth } from "./chip.ts";
 import { RunObserver } from "./player/observer.ts";
-import { attempt } from "./player/safe-scene.ts";
 import type { LogPicture, Scene } from "./scene.ts";
 import { shorten } from "./summarize.ts";
 import { toVisibleText } from "./visible-text.ts";

@@ -8,6 +8,7 @@ import type {
 } from "#engine/course/question.ts";
 import { resetStepBudget, takeRunaway } from "#lib/exercise";
 import { Stream } from "#lib/random";
+import { attempt } from "#support/attempt.ts";
 import { findRecording } from "./question-recording.ts";
 
 /** The implementations that a question is generated from and validated against. */
@@ -124,11 +125,7 @@ function tryGenerate<Impl>(
   impl: Impl,
   future = 0,
 ): GeneratedQuestion | undefined {
-  try {
-    return template.make(impl, createDraw(template, seed, future));
-  } catch {
-    return undefined;
-  }
+  return attempt(() => template.make(impl, createDraw(template, seed, future)));
 }
 
 function createDraw({ name }: { readonly name: string }, seed: number, future = 0): QuestionDraw {

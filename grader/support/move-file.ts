@@ -1,4 +1,5 @@
 import { renameSync, rmSync, writeFileSync } from "node:fs";
+import { attempt } from "./attempt.ts";
 
 const maxAttempts = 40;
 const retryMs = 50;
@@ -51,9 +52,6 @@ export function removePath(path: string): void {
 
 /** Works like `removePath`, for temporary files that are better left behind than reported. */
 export function tryRemovePath(path: string): void {
-  try {
-    removePath(path);
-  } catch {
-    // A later command clears the folders that it finds abandoned.
-  }
+  // A later command clears the folders that it finds abandoned.
+  attempt(() => removePath(path));
 }

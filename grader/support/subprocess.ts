@@ -8,6 +8,7 @@ import { readFileSync } from "node:fs";
 import { constants } from "node:os";
 import type { Readable, Writable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
+import { attempt } from "./attempt.ts";
 import { type EndCause, explainEnd, isOutsideKill, type ProcessEnd } from "./process-end.ts";
 
 /** Where and how a process runs. The inherited fields mean what they do in Node, so the standard streams default to pipes. */
@@ -250,11 +251,7 @@ export function readOutputSync(
 
 /** Sends a signal to a process for which there is no `Subprocess`, or to a group if `pid` is negative. It may have exited. */
 export function killProcess(pid: number, signal: NodeJS.Signals = "SIGKILL"): void {
-  try {
-    process.kill(pid, signal);
-  } catch {
-    // There is nothing left to kill.
-  }
+  attempt(() => process.kill(pid, signal));
 }
 
 function requireSuccess(program: string, { cause, summary, stdout, stderr }: ProcessResult): string {

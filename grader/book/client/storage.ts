@@ -4,7 +4,9 @@
  *
  * All the books on a host share one localStorage, so a hosted book puts its own path in front of each key.
  */
+
 import { isKnownVersion, workFormatVersion } from "#engine/course/releases/work-format.ts";
+import { attempt } from "#support/attempt.ts";
 import { isLocalServer } from "./local-api.ts";
 
 const isPage = typeof location === "object" && typeof document === "object";
@@ -33,22 +35,13 @@ export function readStored(key: string): string | undefined {
   return unstored.get(key)?.text ?? readDurable(key);
 }
 
-/** Returns the result of some use of localStorage, or undefined if that is blocked. */
-function tryStorage<Result>(use: () => Result): Result | undefined {
-  try {
-    return use();
-  } catch {
-    return undefined;
-  }
-}
-
 function readDurable(key: string): string | undefined {
-  return isRefused ? undefined : (tryStorage(() => localStorage.getItem(toStorageKey(key))) ?? undefined);
+  return isRefused ? undefined : (attempt(() => localStorage.getItem(toStorageKey(key))) ?? undefined);
 }
 
 /** Returns whether a later release has used this book's storage, which this release then leaves alone. */
 export function isStorageNewer(): boolean {
-  return tryStorage(() => !isKnownVersion(localStorage.getItem(versionKey) ?? undefined)) ?? false;
+  return attempt(() => !isKnownVersion(localStorage.getItem(versionKey) ?? undefined)) ?? false;
 }
 
 // Node loads this module to draw the stills, and prints a warning if its own localStorage is touched.
@@ -74,12 +67,8 @@ export function writeDurable(key: string, text: string): string | undefined {
 
 /** Returns the JSON object under a key, or undefined if it is missing or corrupt. The object's shape is not checked. */
 export function readStoredJson<T extends object>(key: string): T | undefined {
-  try {
-    const value: unknown = JSON.parse(readStored(key) ?? "");
-    return typeof value === "object" && value !== null ? (value as T) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value: unknown = attempt(() => JSON.parse(readStored(key) ?? ""));
+  return typeof value === "object" && value !== null ? (value as T) : undefined;
 }
 
 /** Stores a string, or an object as JSON. Returns whether the value will outlive the page. */
@@ -112,13 +101,13 @@ export function writeBounded(key: string, value: string | object): void {
 /** Deletes the value under a key, if there is one. */
 export function removeStored(key: string): void {
   unstored.delete(key);
-  if (!isStorageNewer()) tryStorage(() => localStorage.removeItem(toStorageKey(key)));
+  if (!isStorageNewer()) attempt(() => localStorage.removeItem(toStorageKey(key)));
 }
 
 /** Returns the keys that start with a prefix, in alphabetical order. */
 export function listStoredKeys(prefix: string): string[] {
   const keys = new Set(unstored.keys());
-  for (const key of isRefused ? [] : (tryStorage(() => Object.keys(localStorage)) ?? []))
+  for (const key of isRefused ? [] : (attempt(() => Object.keys(localStorage)) ?? []))
     if (key.startsWith(bookPrefix)) keys.add(key.slice(bookPrefix.length));
   return [...keys].filter((key) => key.startsWith(prefix)).sort();
 }
@@ -133,13 +122,13 @@ export function onStoredChange(pattern: RegExp, listener: () => void): void {
 
 /** Returns the number of characters that all the books and sites on this host have stored. */
 export function measureStorage(): number {
-  const entries = tryStorage(() => Object.entries(localStorage)) ?? [];
+  const entries = attempt(() => Object.entries(localStorage)) ?? [];
   return entries.reduce((sum, [key, text]) => sum + key.length + text.length, 0);
 }
 
 /** Returns what an earlier release has under a key now. One of its tabs may have stayed open since this book took a copy. */
 export function readUnprefixed(key: string): string | undefined {
-  return (bookPrefix !== "" && tryStorage(() => localStorage.getItem(key))) || undefined;
+  return (bookPrefix !== "" && attempt(() => localStorage.getItem(key))) || undefined;
 }
 
 /**

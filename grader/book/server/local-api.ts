@@ -26,6 +26,7 @@ import { checkAllParts } from "#engine/progress/learner-progress.ts";
 import { getProgressPath, readProgress, updateProgress } from "#engine/progress/progress-file.ts";
 import { buildVariantOverlay } from "#engine/variants/variants.ts";
 import { hashString } from "#lib/random";
+import { attempt } from "#support/attempt.ts";
 import { decodeLosslessly, isValidText } from "#support/decode-text.ts";
 import { isFolder } from "#support/files.ts";
 import { FolderWatcher } from "#support/watch-folders.ts";
@@ -115,12 +116,8 @@ function watchLearnerFiles(root: string, { ws }: ViteDevServer): FolderWatcher {
 
 /** Identifies the record, so that a page which has it already needn't fetch it. */
 function hashProgress(root: string): number | undefined {
-  try {
-    return hashString(JSON.stringify(readProgress(root)));
-  } catch {
-    // The pages will ask for the record, and that request reports the error.
-    return undefined;
-  }
+  // If it is unreadable, the pages will ask for the record, and that request reports the error.
+  return attempt(() => hashString(JSON.stringify(readProgress(root))));
 }
 
 /** Returns the host name under which GitHub Codespaces forwards a port, or undefined outside a codespace. */

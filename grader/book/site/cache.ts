@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, statSync, utimesSync } from "node
 import { join } from "node:path";
 import { deserialize, serialize } from "node:v8";
 import { hashTexts } from "#engine/build/hashes.ts";
+import { attempt } from "#support/attempt.ts";
 import { removePath, replaceFile } from "#support/move-file.ts";
 
 /** Some files of the book, by their path in it, such as "traces/12-3.json". */
@@ -40,11 +41,8 @@ export class BookCache {
     const body = serialize(files);
     mkdirSync(this.#folder, { recursive: true });
     replaceFile(join(this.#folder, key), Buffer.concat([Buffer.from(hashTexts([key, body])), body]));
-    try {
-      this.#evict();
-    } catch {
-      // Another process is replacing or deleting an entry. The next write tries again.
-    }
+    // Another process may be replacing or deleting an entry. The next write then tries again.
+    attempt(() => this.#evict());
   }
 
   #evict(): void {

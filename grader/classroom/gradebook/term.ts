@@ -5,6 +5,7 @@
 
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "#support/attempt.ts";
 import { displayPath } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
@@ -64,9 +65,8 @@ export function recordTerm(folder: ClassFolder): void {
   const file = join(folder.path, classFiles.secret);
   const date = findFirstDeadline(folder);
   if (date === undefined || readNote(file) !== undefined) return;
-  try {
-    appendFileSync(file, `${readTextFile(file).endsWith("\n") ? "" : "\n"}${formatNote(date)}\n`);
-  } catch {
-    // A secret may well be read-only. The gradebook's own deadlines still date this folder.
-  }
+  // A secret may well be read-only. The gradebook's own deadlines still date this folder.
+  attempt(() =>
+    appendFileSync(file, `${readTextFile(file).endsWith("\n") ? "" : "\n"}${formatNote(date)}\n`),
+  );
 }

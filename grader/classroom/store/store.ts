@@ -24,6 +24,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync, gzipSync, zstdCompressSync, zstdDecompressSync } from "node:zlib";
+import { attempt } from "#support/attempt.ts";
 import { decodeText } from "#support/decode-text.ts";
 import { displayPath, writeFileAtomic } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
@@ -168,12 +169,8 @@ export class GradebookStore {
   }
 
   #readAnyResult(version: WorkVersion): StoredResult | undefined {
-    try {
-      return readJson<StoredResult>(join(this.getPath(version), "result.json"), resultSchema);
-    } catch {
-      // Unlike the other files, a damaged result can be computed again.
-      return undefined;
-    }
+    // Unlike the other files, a damaged result can be computed again.
+    return attempt(() => readJson<StoredResult>(join(this.getPath(version), "result.json"), resultSchema));
   }
 
   /** Returns the explanations for the latest result. They never affect a mark, so a damaged file counts as empty. */

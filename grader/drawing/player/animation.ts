@@ -1,6 +1,7 @@
 /* Turns a recording into an animation, which knows what every actor shows and where every message is at any second of playback. */
 
 import { isEffect, type RecordedActor, type Recording } from "#lib/trace";
+import { attempt } from "#support/attempt.ts";
 import type { Chip } from "../chip.ts";
 import { clamp, lerp } from "../geometry.ts";
 import type { ActorFace, ActorState, GaugeReading, Scene, SceneEvent } from "../scene.ts";
@@ -29,7 +30,7 @@ import {
 import { groupMoments, type Moment } from "./moments.ts";
 import type { Flight } from "./narrated-run.ts";
 import { RunObserver } from "./observer.ts";
-import { attempt, cleanFace, toPillChip } from "./safe-scene.ts";
+import { cleanFace, toPillChip } from "./safe-scene.ts";
 
 /** A period in which the same one-way links are blocked, in seconds of playback. */
 export interface Outage {

@@ -1,9 +1,9 @@
+import { attempt } from "#support/attempt.ts";
 import type { Point } from "../geometry.ts";
 import type { SceneLayout } from "../scene.ts";
 import type { Outage, RunAnimation } from "./animation.ts";
 import { getFootprint, layOutActors, listNetworked } from "./auto-layout.ts";
 import { type Divide, type Footprint, findDivide, findRoute, type LinkRoute } from "./routes.ts";
-import { attempt } from "./safe-scene.ts";
 
 /** Returns whether a layout has a position for every actor that must be drawn. */
 export function placesEveryone(

@@ -1,11 +1,11 @@
 /* Chooses the moments that get a caption, and decides how long every moment lasts. */
 
 import { findHandler } from "#lib/trace";
+import { attempt } from "#support/attempt.ts";
 import type { ReplayedEvent } from "./actor-states.ts";
 import { captionOrder, describeEvent, isTurningPoint } from "./captions.ts";
 import type { Moment } from "./moments.ts";
 import type { Flight, NarratedRun } from "./narrated-run.ts";
-import { attempt } from "./safe-scene.ts";
 
 /** A moment with a caption. The reader steps from one to the next. */
 export interface AnimationKeyframe {

@@ -1,10 +1,10 @@
 /* Reduces a run to what is true of it whatever the design of its nodes. Scenes and figures see nothing else. */
 
 import { isEffect, type RecordedActor, type RecordedEvent, type Recording } from "#lib/trace";
+import { attempt } from "#support/attempt.ts";
 import { listStrings } from "../find-strings.ts";
 import type { ActorState, FixedState, RunOutline, Scene, SceneData, SceneEvent } from "../scene.ts";
 import { type ReplayedEvent, type ReplayedState, replayEvents } from "./actor-states.ts";
-import { attempt } from "./safe-scene.ts";
 
 /** An event at which a figure has asked a spare instance of the node what its disk means. */
 export interface QueriedEvent extends RecordedEvent {

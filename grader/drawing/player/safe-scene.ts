@@ -1,17 +1,11 @@
-/* Scenes read data that the learner's code produced, so they may throw, or return things that their types rule out. */
+/*
+ * Scenes read data that the learner's code produced, so they may throw, or return things that their types rule out.
+ * Call them through `attempt`, so that the generic scene takes over if they throw.
+ */
 
 import { type Chip, charWidth, ellipsis, getChipWidth, keepFirstRows, labelMessage } from "../chip.ts";
 import type { ActorFace, SceneData, ScenePill } from "../scene.ts";
 import { shorten } from "../summarize.ts";
-
-/** Calls a scene, and returns undefined if it throws, so that the generic scene takes over. */
-export function attempt<Result>(callScene: () => Result): Result | undefined {
-  try {
-    return callScene();
-  } catch {
-    return undefined;
-  }
-}
 
 /** An object in place of text would be rendered as a virtual DOM node. */
 function toText(value: unknown): string {

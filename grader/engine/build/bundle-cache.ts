@@ -1,6 +1,8 @@
 /* Caches bundles in .workbook/cache/built, under a hash of their sources. */
+
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, utimesSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { attempt } from "#support/attempt.ts";
 import { removePath, replaceFile } from "#support/move-file.ts";
 import { type BundleOptions, bundle, hashSource } from "./bundler.ts";
 import { hashTexts } from "./hashes.ts";
@@ -52,12 +54,9 @@ const hourMs = 60 * 60 * 1000;
 
 /** Postpones the eviction of a cache entry, whose path the caller may keep while it builds other bundles. */
 function markAsUsed(path: string): void {
-  try {
-    const now = new Date();
-    utimesSync(path, now, now);
-  } catch {
-    // A read-only cache is still usable.
-  }
+  const now = new Date();
+  // A read-only cache is still usable.
+  attempt(() => utimesSync(path, now, now));
 }
 
 /**

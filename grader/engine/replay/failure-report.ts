@@ -1,4 +1,5 @@
 import { buildFailureTrace, buildRecording, type ExecutedCode, toFailureTrace } from "#lib/trace";
+import { attempt } from "#support/attempt.ts";
 import type { FailureCause, RunRecording, TestOutcome } from "../runner/worker/journal.ts";
 import { listProbedFiles } from "../testkit/context/probe-counters.ts";
 import { formatCall, formatCallChanges, formatWholeCall } from "./call-details.ts";
@@ -120,11 +121,7 @@ function locateEnd(run: FailingRun | undefined): Pick<RunViewerData, "simulatedR
 
 /** Returns the suite's own account of a run. A malformed message may defeat it, and then the generic trace has to do. */
 function narrate({ narrator }: FailingRun["trace"], recording: RunViewerData["recording"]) {
-  try {
-    return narrator?.explain(recording);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => narrator?.explain(recording));
 }
 
 function formatCalls(

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
+import { attempt } from "#support/attempt.ts";
 import { writeFileAtomic } from "#support/files.ts";
 import type { ChapterTarget } from "../compiler/targets.ts";
 import { statePath } from "../course/paths.ts";
@@ -48,12 +49,8 @@ export const getFailuresFile = (root: string) => statePath(root, "failures.json"
 
 /** Returns the saved failures, or undefined if nothing has been graded or the file is unreadable. */
 export function readFailures(root: string): SavedFailures | undefined {
-  try {
-    const saved = JSON.parse(readFileSync(getFailuresFile(root), "utf8")) as SavedFailures;
-    return saved.byName ? saved : undefined;
-  } catch {
-    return undefined;
-  }
+  const saved = attempt(() => JSON.parse(readFileSync(getFailuresFile(root), "utf8")) as SavedFailures);
+  return saved?.byName ? saved : undefined;
 }
 
 /** Saves the failures of a verdict. A test that has since passed keeps its last failing run, which can still be replayed. */

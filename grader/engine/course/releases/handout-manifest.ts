@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "#support/attempt.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { handoutManifestFile, type SuiteMode } from "../chapters.ts";
 
@@ -54,11 +55,7 @@ export function readManifest(folder: string): HandoutManifest | undefined {
 
 /** Parses the text of the manifest at `path`, and throws if it is invalid. */
 export function parseManifest(text: string, path = handoutManifestFile): HandoutManifest {
-  try {
-    const manifest = JSON.parse(text) as HandoutManifest;
-    if (manifest.schema === 1 && typeof manifest.files === "object") return manifest;
-  } catch {
-    // Malformed JSON gets the same error as an unknown schema, below.
-  }
+  const manifest = attempt(() => JSON.parse(text) as HandoutManifest);
+  if (manifest?.schema === 1 && typeof manifest.files === "object") return manifest;
   throw new UsageError(`${path} is invalid. Restore it from the original handout.`);
 }
