@@ -1,11 +1,11 @@
 /* Finds and compiles the puzzles on disk. A page finds them through book/puzzles/ instead. */
 
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { diffComm } from "node-diff3";
 import { suiteFolders, suitePath } from "#engine/course/paths.ts";
 import { applyPatch, parsePatches, splitLines } from "#engine/variants/patch.ts";
-import { displayPath } from "#support/files.ts";
+import { displayPath, listFolders } from "#support/files.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { type IntendedRepair, type Puzzle, puzzleCodeFile } from "./puzzle.ts";
 
@@ -14,9 +14,7 @@ export const repairsFile = "repairs.md";
 
 /** Returns the names of a chapter's puzzles, which are those of their folders. */
 export function listPuzzles(root: string, slug: string): string[] {
-  const folder = suitePath(root, slug, suiteFolders.puzzles);
-  const entries = existsSync(folder) ? readdirSync(folder, { withFileTypes: true }) : [];
-  return entries.flatMap((entry) => (entry.isDirectory() ? entry.name : [])).sort();
+  return listFolders(suitePath(root, slug, suiteFolders.puzzles));
 }
 
 /** Imports a puzzle's definition, which needs a loader for TypeScript, and reads its code. */

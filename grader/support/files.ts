@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, isAbsolute, join, relative, sep } from "node:path";
 import { removePath, replaceFile } from "./move-file.ts";
@@ -16,6 +16,12 @@ export function displayPath(path: string): string {
 /** Returns whether `path` exists and is a directory. */
 export function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
+}
+
+/** Returns the sorted names of a folder's subfolders. A folder that doesn't exist has none. */
+export function listFolders(path: string): string[] {
+  const entries = existsSync(path) ? readdirSync(path, { withFileTypes: true }) : [];
+  return entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).sort();
 }
 
 /** Creates a folder for `using`. Unlike `mkdtempDisposableSync`, it waits for Windows to let go of the files. */

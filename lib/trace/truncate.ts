@@ -175,7 +175,7 @@ export function writeMentions(change: DiskWrite, about: TraceSubjects): boolean 
 /** Returns the keys of the records that a write sets or deletes. */
 export function listKeys(change: DiskWrite): string[] {
   if (change.write === "set") return Object.keys(change.records);
-  return change.write === "delete" ? [...change.records, ...Object.keys(change.set)] : [];
+  return change.write === "delete" ? [...change.records, ...Object.keys(change.set ?? {})] : [];
 }
 
 /** Reports whether a subject is one of a value's field names or primitive values, at any depth. */

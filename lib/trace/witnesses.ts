@@ -6,6 +6,7 @@ import type { LineTopics } from "./line-topics.ts";
 import type { EventLine } from "./lines.ts";
 import { buildLines } from "./lines.ts";
 import type { Trace, TraceRow } from "./trace.ts";
+import { isContainer } from "./truncate.ts";
 
 /** An operation of any history. */
 export type AnyOperation = Operation<unknown, unknown>;
@@ -83,14 +84,11 @@ export function findOperationLines(
   return [request, reply].filter((line) => line !== undefined);
 }
 
-function isObject(value: unknown): value is { readonly [field: string]: unknown } {
-  return typeof value === "object" && value !== null;
-}
-
 function matchesPattern(value: unknown, pattern: unknown): boolean {
-  if (!isObject(pattern)) return pattern !== undefined && value === pattern;
+  if (!isContainer(pattern)) return pattern !== undefined && value === pattern;
   return (
-    isObject(value) && Object.keys(pattern).every((field) => matchesPattern(value[field], pattern[field]))
+    isContainer(value) &&
+    Object.entries(pattern).every(([field, item]) => matchesPattern(Reflect.get(value, field), item))
   );
 }
 
@@ -105,7 +103,7 @@ export function findCitedLine(
       lines.find(({ row }) => row.number === traceRow) ?? lines.find(({ row }) => row.cause === traceRow)
     );
   const hasFields = (value: unknown): boolean =>
-    isObject(value) && (matchesPattern(value, fields) || Object.values(value).some(hasFields));
+    isContainer(value) && (matchesPattern(value, fields) || Object.values(value).some(hasFields));
   const matches = lines.filter(({ row: { kind, actor, peer, payload } }) => {
     const [from, to] = kind === "send" ? [actor, peer] : [peer, actor];
     return kind !== "timer" && (sender ?? from) === from && (receiver ?? to) === to && hasFields(payload);

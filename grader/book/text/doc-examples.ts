@@ -1,7 +1,8 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type DocExample, findDocExamples } from "#engine/course/doc-example.ts";
 import { folders, projectRoot } from "#engine/course/paths.ts";
+import { listFolders } from "#support/files.ts";
 
 /** Returns the doc comment at the top of a module as Markdown, with each line at its original line number. */
 export function extractModuleComment(text: string): string | undefined {
@@ -11,8 +12,7 @@ export function extractModuleComment(text: string): string | undefined {
 
 /** Returns the names of the modules in `lib/`, such as "sim". */
 export function listLibModules(): string[] {
-  const entries = readdirSync(join(projectRoot, folders.lib), { withFileTypes: true });
-  return entries.filter((entry) => entry.isDirectory()).map((entry) => entry.name);
+  return listFolders(join(projectRoot, folders.lib));
 }
 
 /** Returns the runnable examples from the module comments of `lib/` and from the given Markdown documents. */

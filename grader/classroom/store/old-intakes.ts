@@ -10,7 +10,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "@badrap/valita";
 import { decodeText } from "#support/decode-text.ts";
-import { displayPath } from "#support/files.ts";
+import { displayPath, listFolders } from "#support/files.ts";
 import { UsageError } from "#support/usage-error.ts";
 import { getChapterSlug } from "../settings/columns.ts";
 import { normalizeName } from "../settings/roster.ts";
@@ -23,7 +23,7 @@ import {
 } from "./download.ts";
 import { hashFiles, hashJson, mapFiles } from "./hash.ts";
 import type { OldUpload, PinnedUpload } from "./old-uploads.ts";
-import { listFolders, readJson, readSourceFiles } from "./store-files.ts";
+import { readJson, readSourceFiles } from "./store-files.ts";
 import { folderName, rowSchemas, texts, timeSchema } from "./store-format.ts";
 
 const text = v.string().optional();

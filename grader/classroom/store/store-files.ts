@@ -8,12 +8,6 @@ import { toTerminalText } from "#support/terminal-text.ts";
 import { readTextFile } from "#support/text-file.ts";
 import { UsageError } from "#support/usage-error.ts";
 
-/** Returns the sorted names of a folder's subfolders. A folder that doesn't exist has none. */
-export function listFolders(path: string): string[] {
-  const entries = existsSync(path) ? readdirSync(path, { withFileTypes: true }) : [];
-  return entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).sort();
-}
-
 /** Returns the bytes of the source files in the subfolder `files` of a version's folder. */
 export function readSourceFiles(path: string): { [name: string]: Buffer } {
   const folder = join(path, "files");

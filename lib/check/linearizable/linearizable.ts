@@ -1,6 +1,7 @@
 import type { Operation } from "#lib/history";
 import { MisuseError } from "#lib/sim";
 import { formatNumber } from "#lib/text";
+import { getOrAdd } from "../map-key.ts";
 import type { Verdict, Witness } from "../verdict.ts";
 import { buildCallTable, sortOperations } from "./calls.ts";
 import type { Model } from "./model.ts";
@@ -168,9 +169,7 @@ function partitionByKey<Input, Output, State>(
           "partitionKey() must return a string for every input.",
       );
     }
-    const partition = partitions.get(key);
-    if (partition) partition.push(operation);
-    else partitions.set(key, [operation]);
+    getOrAdd(partitions, key, () => []).push(operation);
   }
   return partitions;
 }

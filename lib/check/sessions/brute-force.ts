@@ -1,3 +1,4 @@
+import { permutations, subsets } from "../combinations.ts";
 import type { SessionGuarantee } from "./guarantees.ts";
 import type { SessionOperation } from "./session-history.ts";
 
@@ -89,17 +90,6 @@ function findSource(get: SessionOperation, puts: readonly SessionOperation[]): S
 
 function getPutValue(put: SessionOperation | undefined): unknown {
   return put?.input.type === "put" ? put.input.value : null;
-}
-
-function subsets<T>(items: readonly T[]): T[][] {
-  const [first, ...others] = items;
-  if (first === undefined) return [[]];
-  return subsets(others).flatMap((subset) => [subset, [first, ...subset]]);
-}
-
-function permutations<T>(items: readonly T[]): T[][] {
-  if (items.length === 0) return [[]];
-  return items.flatMap((item, i) => permutations(items.toSpliced(i, 1)).map((rest) => [item, ...rest]));
 }
 
 /**

@@ -1,3 +1,4 @@
+import { permutations, subsets } from "../combinations.ts";
 import type { IsolationLevel } from "./levels.ts";
 import type { AnyStep, ListStep, RegisterStep, TransactionOperation } from "./transaction.ts";
 
@@ -238,11 +239,6 @@ function toListReads(
   return lists.every((list) => list !== undefined) ? (lists as ListStep[]) : undefined;
 }
 
-function permutations<T>(items: readonly T[]): T[][] {
-  if (items.length === 0) return [[]];
-  return items.flatMap((item, i) => permutations(items.toSpliced(i, 1)).map((rest) => [item, ...rest]));
-}
-
 /** Returns whether each read is consistent with the transaction's own earlier reads and appends. */
 export function isInternallyConsistent({ output = [] }: TransactionOperation<ListStep>): boolean {
   const appended = output.flatMap((step) => (step.type === "append" ? [step.value] : []));
@@ -286,12 +282,6 @@ function transitiveClosure(matrix: readonly (readonly boolean[])[]): boolean[][]
     }
   }
   return closure;
-}
-
-function subsets<T>(items: readonly T[]): T[][] {
-  const [first, ...others] = items;
-  if (first === undefined) return [[]];
-  return subsets(others).flatMap((subset) => [subset, [first, ...subset]]);
 }
 
 export function isEqual(a: unknown, b: unknown): boolean {

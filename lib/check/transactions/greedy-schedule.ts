@@ -1,4 +1,5 @@
 import { Graph } from "../graph.ts";
+import { getOrAdd } from "../map-key.ts";
 import type { Dependency, DependencyGraph } from "./dependencies.ts";
 import type { RegisterAccesses, RegisterVersion } from "./register-accesses.ts";
 import type { AnyStep } from "./transaction.ts";
@@ -101,9 +102,7 @@ export class GreedySchedule {
       .map(({ key }) => this.#current.get(key)!)
       .find((version) => this.#hasPendingReaders(version, step));
     if (!blocker) return this.#runStep(step);
-    const others = this.#blocked.get(blocker);
-    if (others) others.push(step);
-    else this.#blocked.set(blocker, [step]);
+    getOrAdd(this.#blocked, blocker, () => []).push(step);
   }
 
   /** Returns whether a step other than `step` has yet to read the version. */

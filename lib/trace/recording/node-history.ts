@@ -1,7 +1,7 @@
 /* Follows a node's own fields and disk through a recording. It assumes nothing about how the node is designed. */
 import type { DiskWrite } from "#lib/sim";
 import { hasHandler } from "../trace.ts";
-import { isContainer } from "../truncate.ts";
+import { isContainer, listKeys } from "../truncate.ts";
 import { areEqual, formatPathStep, readOwn } from "./differences.ts";
 import { applyChanges } from "./json-changes.ts";
 import type { DiskContents, RecordedEvent, Recording } from "./recording.ts";
@@ -203,11 +203,6 @@ function listTransitions(events: Recording["events"], node: string): RecordedTra
       for (const key of listKeys(event.payload as DiskWrite)) latest?.writtenKeys.add(key);
   }
   return transitions;
-}
-
-function listKeys(change: DiskWrite): readonly string[] {
-  if (change.write === "set") return Object.keys(change.records);
-  return change.write === "delete" ? [...change.records, ...Object.keys(change.set ?? {})] : [];
 }
 
 /** Returns a log's entries by their indexes, which don't start at 0 once its head has been dropped. */
