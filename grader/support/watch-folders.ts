@@ -90,8 +90,7 @@ export class FolderWatcher {
   }
 
   #watch(folder: string): SeenFolder {
-    const seen: SeenFolder = this.#folders.get(folder) ?? { files: new Map() };
-    this.#folders.set(folder, seen);
+    const seen = this.#folders.getOrInsert(folder, { files: new Map() });
     const identity = attempt(() => identify(statSync(folder)));
     if (identity === seen.identity) return seen;
     seen.identity = identity;

@@ -73,9 +73,7 @@ export function describeStage(cluster: ClusterDriver, rules: StageRules, look: S
   const snapshots = cluster.actors.filter(
     ({ name, role }) => role !== "app" || waiting.some(({ node }) => node === name),
   );
-  const movesByItem = new Map<string, Move[]>();
-  for (const move of rules.moves)
-    movesByItem.set(getItemKey(move), [...(movesByItem.get(getItemKey(move)) ?? []), move]);
+  const movesByItem = Map.groupBy(rules.moves, getItemKey);
   const actors = snapshots.map((snapshot): StageActor => {
     const { name: id, role, isUp, isPaused } = snapshot;
     const isPerson = role !== "node" || (rules.people?.includes(id) ?? false);
