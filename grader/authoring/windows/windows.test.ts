@@ -23,8 +23,8 @@ test.runIf(process.env.CI === "true")("Wine and a browser are installed", () => 
   expect(skipReason).toBeUndefined();
 });
 
-/** This only catches hangs. */
-const timeout = 120_000;
+/** This only catches hangs. In `.ci/run`, the other tests keep every core busy meanwhile. */
+const timeout = 300_000;
 
 const slug = "05-partitioning";
 const exercise = `exercises/${slug}/hash.ts`;
