@@ -10,14 +10,12 @@ const response = await fetch(packageUrl);
 if (!response.ok) throw new Error(`Could not download the compiler (HTTP ${response.status}).`);
 const instantiate = new Function("module", "require", await response.text());
 
-/** This is faster than the `buffer` package, which matters for 3 MB. */
-function decodeBase64(text: string): Uint8Array {
-  const binary = atob(text);
-  return new Uint8Array(binary.length).map((_, i) => binary.charCodeAt(i));
-}
-
 /** The parts of `node:util` and `node:buffer` that the package requires. */
-const nodeApis = { TextDecoder, TextEncoder, Buffer: { from: decodeBase64 } };
+const nodeApis = {
+  TextDecoder,
+  TextEncoder,
+  Buffer: { from: (text: string) => Uint8Array.fromBase64(text) },
+};
 
 let instance: typeof transformSync | undefined;
 

@@ -154,8 +154,8 @@ export function walk(
   if (typeDeclarations.has(node.type)) return;
   visit(node, parent);
   for (const field in node) {
-    if (typeFields.has(field)) continue;
     const value: unknown = node[field as keyof AstNode];
+    if (typeof value !== "object" || typeFields.has(field)) continue;
     if (Array.isArray(value)) {
       for (const item of value) if (isAstNode(item)) walk(item, visit, node);
     } else if (isAstNode(value)) {
