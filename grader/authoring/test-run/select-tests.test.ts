@@ -28,6 +28,12 @@ test.each([
   ["grader/classroom/marking/marks.ts", "grader/cli/generated-terms.slow.test.ts"],
   ["grader/classroom/reports/part-failures.ts", "grader/authoring/checks/half-written.test.ts"],
   ["grader/classroom/handout/seal.ts", "handouts"],
+  ["chapters/04-quorum-store.md", "grader/authoring/checks/costs.slow.test.ts"],
+  ["chapters/08-clocks.md", "grader/book/client/search/search.slow.test.ts"],
+  ["grader/cluster/sql/session.ts", "grader/book/figures/figures.slow.test.ts"],
+  ["grader/classroom/reports/csv-exports.ts", "node-versions"],
+  ["grader/suites/05-partitioning/hints.md", "windows"],
+  ["solutions/01-first-node/server.ts", "handouts"],
   ["docs/maintaining.md", "grader/authoring/checks/conventions/workflows.test.ts"],
 ])("a change to %s selects %s", (path, check) => {
   expect(isSelected([path], check)).toBe(true);
@@ -37,6 +43,7 @@ test.each([
   ["chapters/08-clocks.md", wrongAnswers],
   ["chapters/08-clocks.md", "alternatives"],
   [suite, "grader/book/editor/feedback.slow.test.ts"],
+  [suite, "windows"],
   ["grader/classroom/marking/marks.ts", "grader/book/book.slow.test.ts"],
   ["grader/classroom/marking/marks.ts", "windows"],
 ])("a change to %s leaves out %s", (path, check) => {
@@ -67,6 +74,23 @@ test("a change to a chapter grades its alternatives and those of the chapters th
     "12-raft",
     "19-your-database",
   ]);
+});
+
+test("a change to a chapter's text checks the links of every chapter, but only its own snippets and the guides'", () => {
+  const isRun = (file: string, title: string) =>
+    isSelected(["chapters/08-clocks.md"], `grader/book/text/${file}.test.ts`, title);
+  expect(isRun("lint-chapter", "chapters/12-raft.md has no broken relative links")).toBe(true);
+  expect(["08-clocks", "the guides", "12-raft"].map((name) => isRun("snippets.slow", name))).toEqual([
+    true,
+    true,
+    false,
+  ]);
+});
+
+test("a test whose title names a part runs only after a change to that part's chapter", () => {
+  const file = "grader/authoring/checks/feedback/diagnosis.slow.test.ts";
+  expect(isSelected([suite], file, "the cause of 08.1 is confirmed")).toBe(true);
+  expect(isSelected([suite], file, "the cause of 10.3 is confirmed")).toBe(false);
 });
 
 test("a file runs whole if any of the changes needs all of it", () => {

@@ -8,7 +8,7 @@ import { resolveFileImport } from "#engine/build/import-paths.ts";
 import { listChapters } from "#engine/course/chapters.ts";
 import { listLayerSlugs } from "#engine/course/layers.ts";
 import { projectRoot } from "#engine/course/paths.ts";
-import { type CheckGroup, selectableSteps, selectionRules, testGroups } from "./test-groups.ts";
+import { type CheckGroup, indirectUses, selectableSteps, selectionRules, testGroups } from "./test-groups.ts";
 
 /** Maps each selected test file or step to a pattern for the titles of the tests to run. The empty pattern matches all. */
 type CheckSelection = Map<string, string>;
@@ -21,7 +21,7 @@ export function findGroup(check: string): CheckGroup {
 /** Returns a pattern for the titles that name one of these chapters, or no chapter at all. */
 export function matchTitles(slugs: readonly string[]): string {
   const toPattern = (some: readonly string[]) =>
-    some.map((slug) => `${slug}|\\b${slug.slice(0, 2)}/`).join("|");
+    some.map((slug) => `${slug}|\\b${slug.slice(0, 2)}(/|\\.\\d\\b)`).join("|");
   return `${toPattern(slugs)}|^(?!.*(${toPattern(listChapters(projectRoot))}))`;
 }
 
@@ -68,12 +68,17 @@ export function selectTests(changedPaths: readonly string[], testFiles: readonly
     const { mention, titles } = describeUse(rule?.paths.exec(path)?.groups);
     for (const check of checks) {
       const group = findGroup(check);
+      const contains = (pattern: RegExp) => pattern.test(sources.getOrInsertComputed(check, readWithHelpers));
       const isAffected =
         !rule ||
         rule.groups.includes(group) ||
-        (rule.searched.includes(group) && mention.test(sources.getOrInsertComputed(check, readWithHelpers)));
-      // One chapter's cluster may run another's code.
-      if (isAffected) select(check, group === "cluster" ? "" : titles);
+        (rule.searched.includes(group) && contains(mention)) ||
+        (rule.readers && group !== check && contains(rule.readers)) ||
+        indirectUses.some(([paths, users]) => paths.test(path) && users.test(check));
+      // A chapter's cluster may run another's code, and quick tests, such as those of its links, may read other chapters.
+      const skipsTitles =
+        group === "grading" || group === check || (group !== "cluster" && check.includes(".slow."));
+      if (isAffected) select(check, skipsTitles ? titles : "");
     }
   }
   return new Map([...patterns].map(([check, all]) => [check, all.has("") ? "" : [...all].join("|")]));

@@ -31,11 +31,12 @@ export interface SelectionRule {
   readonly groups: readonly CheckGroup[];
   /** The groups of which only the files that mention the changed thing run. */
   readonly searched: readonly CheckGroup[];
+  /** The files of any group that contain this run too. */
+  readonly readers?: RegExp;
 }
 
 const tests = Object.keys(testGroups) as CheckGroup[];
 const chapterGroups = ["text", "grading", "leaks", "alternatives"] as const;
-const installs = ["handouts", "windows", "learner", "node-versions"] as const;
 
 /** The first rule that matches a path applies. A path that has none selects everything. */
 export const selectionRules: readonly SelectionRule[] = [
@@ -43,6 +44,7 @@ export const selectionRules: readonly SelectionRule[] = [
     paths: /^chapters\/(further-|lectures\/|images\/(stills\/)?)?(?<chapter>\d\d)-/,
     groups: ["text", "leaks"],
     searched: ["book", "commands"],
+    readers: /"chapters"[,\]]|chapterPath|readChapterText|"search\.json"/,
   },
   {
     paths: /^(exercises|solutions|grader\/suites(?=\/[^/]+\/(store|lab)\/))\/(?<chapter>\d\d)-/,
@@ -75,7 +77,18 @@ export const selectionRules: readonly SelectionRule[] = [
   // Tests of every kind use these, but grading doesn't.
   {
     paths: /^grader\/(cli|update|viewer|drawing|quiz|puzzles)\//,
-    groups: [...tests, ...installs],
+    groups: [...tests, "handouts", "windows", "learner", "node-versions"],
     searched: [],
   },
+];
+
+/** What the rules can't see: a change to a path on the left also selects the checks on the right. */
+export const indirectUses: readonly (readonly [paths: RegExp, checks: RegExp])[] = [
+  // The book's SQL console runs the cluster's engine.
+  [/^grader\/cluster\//, /\/(figures|rebuild|cached-build)\.slow\./],
+  [/^grader\/book\/editor\/takeover\//, /\/followed-failures\//],
+  // These steps quote a few chapters' code, hints and verdicts.
+  [/^(exercises|solutions)\/(01|05|12|14)-|\/(01|12|14)-[^/]+\/store\/|\/05-[^/]+\/hints/, /^windows$/],
+  [/^solutions\/(01|10)-|\/10-[^/]+\/store\//, /^handouts$/],
+  [/^solutions\/(05|08)-|^grader\/(suites\/05-|classroom\/)/, /^node-versions$/],
 ];
