@@ -96,16 +96,16 @@ export async function catchWrongAnswer(
   variant: Variant,
   seed: number,
   likelyTest: string | undefined,
-  checksEvidence = false,
+  shared: Pick<VariantOptions, "checksEvidence" | "cache"> = {},
 ): Promise<VariantResult> {
   const short = { runs: shortRuns };
   const shortcuts =
     likelyTest === undefined ? [short] : [{ ...short, onlyTest: likelyTest }, { onlyTest: likelyTest }];
   for (const options of shortcuts) {
-    const result = await checkVariant(grader, variant, seed, { ...options, checksEvidence });
+    const result = await checkVariant(grader, variant, seed, { ...options, ...shared });
     if (result.isAsExpected) return result;
   }
-  return await checkVariant(grader, variant, seed, { checksEvidence });
+  return await checkVariant(grader, variant, seed, shared);
 }
 
 /**

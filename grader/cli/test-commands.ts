@@ -118,6 +118,8 @@ export async function loadTestCommands(root: string, { usesSandboxes = false } =
     undo: await import("./commands/class-undo.ts"),
     merge: await import("./commands/class-merge.ts"),
   };
+  // Under the tests' clock, every source would seem too new for its hash to be remembered.
+  await (await import("#engine/build/programs.ts")).bundleSandboxProgram("intake");
   const { UsageError } = await import("#support/usage-error.ts");
   return {
     async run(time, name, ...args) {

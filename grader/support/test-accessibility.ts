@@ -9,7 +9,9 @@ async function audit(
   impacts: readonly string[],
 ): Promise<string[]> {
   await page.evaluate(readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"));
-  return await page.evaluate(`axe.run(${selector ? JSON.stringify(selector) : "document"}).then(({ violations }) => violations
+  const root = selector ? JSON.stringify(selector) : "document";
+  // Otherwise, axe also works out a selector for each element that passes.
+  return await page.evaluate(`axe.run(${root}, { resultTypes: ["violations"] }).then(({ violations }) => violations
     .filter(({ impact }) => ${JSON.stringify(impacts)}.includes(impact))
     .flatMap(({ id, nodes }) => nodes.map(({ target }) => id + ": " + target)))`);
 }

@@ -10,6 +10,7 @@ import { getFigureId, type MeasuredCosts } from "#engine/report/cost-figures.ts"
 import { describeBottleneck, labelStage } from "#engine/report/cost-table.ts";
 import { formatCosts } from "#engine/report/cost-text.ts";
 import { Grader } from "#engine/runner/grader.ts";
+import { ResultCache } from "#engine/runner/result-cache.ts";
 import { readStepCode } from "#engine/variants/step-code.ts";
 import { buildStepOverlay } from "#engine/variants/step-patches.ts";
 import { buildVariantOverlay, listVariants } from "#engine/variants/variants.ts";
@@ -19,6 +20,8 @@ import { createTestFolder } from "#support/test-folder.ts";
 const rubrics = await Promise.all(
   (await listCoreChapters(projectRoot)).map((slug) => loadRubric(projectRoot, slug)),
 );
+/** Several tests look at the same measurement. */
+const cache = new ResultCache(createTestFolder());
 let grader: Grader;
 
 beforeAll(async () => {
@@ -27,7 +30,8 @@ beforeAll(async () => {
 afterAll(() => grader.close());
 
 async function measure(slug: string, workload: string, overlay: readonly string[]): Promise<MeasuredCosts> {
-  const costs = await runMeasurement(grader, { name: "costs", request: { slug, workload } }, { overlay });
+  const call = { name: "costs", request: { slug, workload } } as const;
+  const costs = await runMeasurement(grader, call, { overlay, cache });
   return "problem" in costs ? expect.fail(costs.problem) : costs;
 }
 

@@ -13,9 +13,9 @@ import { defaultSeed } from "#engine/testkit/context/settings.ts";
 import { listVariants, type Variant } from "#engine/variants/variants.ts";
 import { catchWrongAnswer, checkFailureHints, checkVariant, type VariantResult } from "../check-variant.ts";
 import { readFailingTests } from "../failing-tests.ts";
+import { openTestCache } from "../test-run/test-cache.ts";
 
 const coreChapters = await listCoreChapters(projectRoot);
-const chapters = listChapters(projectRoot);
 const tier = inject("tier");
 /** The quick tier checks the first wrong answer of each part, and then one in this many. */
 const sampleStride = 25;
@@ -38,13 +38,15 @@ function selectWrongAnswers(slug: string): Variant[] {
 
 /** Registers tests for every other chapter's wrong answers, so that two files can run them in parallel. */
 export function testWrongAnswers(parity: 0 | 1): void {
+  const cache = tier === "quick" ? openTestCache(projectRoot) : undefined;
+  const options = { checksEvidence: tier === "full", cache };
   let grader: Grader;
   beforeAll(async () => {
     grader = await Grader.open({ root: projectRoot });
   });
   afterAll(() => grader.close());
 
-  for (const slug of chapters.filter((name) => Number.parseInt(name, 10) % 2 === parity)) {
+  for (const slug of listChapters(projectRoot).filter((name) => Number.parseInt(name, 10) % 2 === parity)) {
     const wrongAnswers = selectWrongAnswers(slug);
     const failingTests = readFailingTests(projectRoot, slug);
     const results: VariantResult[] = [];
@@ -52,7 +54,7 @@ export function testWrongAnswers(parity: 0 | 1): void {
     test.each(wrongAnswers)("$slug/wrong/$name fails $expect.part", async (variant) => {
       // The full run takes the tests in order, so that the hints are compared with the failure that a learner sees first.
       const remembered = tier === "full" ? undefined : failingTests.get(variant.name);
-      const result = await expectCaught(grader, variant, defaultSeed, remembered, tier === "full");
+      const result = await expectCaught(grader, variant, defaultSeed, remembered, options);
       // A short run can get past the test that stops a learner, and then its hint is that of another step.
       const isUsualTest = tier !== "full" || result.failedTest === failingTests.get(variant.name);
       results.push(isUsualTest ? result : await checkVariant(grader, variant, defaultSeed));

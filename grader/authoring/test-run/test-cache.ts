@@ -1,6 +1,6 @@
-import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { hashFile, hashTexts } from "#engine/build/hashes.ts";
 import { listFiles } from "#engine/course/list-files.ts";
 import { cachePath } from "#engine/course/paths.ts";
 import { ResultCache } from "#engine/runner/result-cache.ts";
@@ -12,10 +12,8 @@ import { removePath } from "#support/move-file.ts";
  */
 export function openTestCache(root: string): ResultCache {
   const sources = ["grader/engine", "grader/support", "lib"].flatMap((folder) => listFiles(root, folder));
-  const hash = createHash("sha256");
-  for (const path of [...sources, "package-lock.json"])
-    hash.update(path).update(readFileSync(join(root, path)));
-  const subfolder = join("tests", hash.digest("hex").slice(0, 16));
+  const hashes = [...sources, "package-lock.json"].flatMap((path) => [path, hashFile(join(root, path))]);
+  const subfolder = join("tests", hashTexts(hashes));
   if (!existsSync(cachePath(root, "results", subfolder))) {
     removePath(cachePath(root, "results", "tests"));
     mkdirSync(cachePath(root, "results", subfolder), { recursive: true });

@@ -6,8 +6,10 @@ import {
   book,
   chooseFromMenu,
   describeBook,
+  editorWorkersUrl,
   gradePart,
   languageWorkerUrl,
+  stallWorkers,
   turnToPage,
 } from "../test-server.ts";
 
@@ -153,7 +155,7 @@ describeBook("the editor in a browser", () => {
 
   test("a part starts on its todo, even if work on another part has moved it", async () => {
     const page = await openPage();
-    await page.route(languageWorkerUrl, () => {});
+    await stallWorkers(page, editorWorkersUrl);
     await page.goto(`${book.base}10-two-phase-commit.html?editor`);
     await page.locator(".cm-content:focus").waitFor();
     for (const part of ["10.2", "10.4"]) {

@@ -11,6 +11,7 @@ import {
   book,
   chooseFromMenu,
   describeBook,
+  editorWorkersUrl,
   languageWorkerUrl,
   stallWorkers,
   turnToPage,
@@ -154,6 +155,7 @@ describeBook("the workbench on a small laptop", () => {
   );
 
   test("the editor stays open on the second page of a long lesson", async () => {
+    await stallWorkers(page, editorWorkersUrl);
     await page.goto(`${book.base}12-raft.html`);
     const lesson = page.locator(".page:has(+ [data-continues])").first();
     const part = (await lesson.getAttribute("data-part")) ?? expect.fail();
@@ -168,6 +170,7 @@ describeBook("the workbench on a small laptop", () => {
   });
 
   test("the steps of a lesson keep their numbers and their order across its two pages", async () => {
+    await stallWorkers(page, editorWorkersUrl);
     await page.goto(`${book.base}12-raft.html?editor#step-5-apply-what-is-committed`);
     await page.locator(".cm-content:focus").waitFor();
     const readCursorFunction = `[...document.querySelectorAll(".cm-line:has(~ .cm-activeLine)")]
@@ -189,6 +192,7 @@ describeBook("the workbench on a small laptop", () => {
   });
 
   test("on a phone, the editor opens at the step that is in view, and returns to it", async () => {
+    await stallWorkers(page, editorWorkersUrl);
     await page.setViewportSize({ width: 390, height: 664 });
     await page.goto(`${book.base}01-first-node.html#step-3-refuse-to-oversell`);
     await getButton("Editor").press("Enter");
@@ -200,6 +204,7 @@ describeBook("the workbench on a small laptop", () => {
   });
 
   test("the arrows and links reach all of a lesson, one step at a time", async () => {
+    await stallWorkers(page, editorWorkersUrl);
     await page.goto(`${book.base}01-first-node.html?editor#011-a-durable-rpc-server`);
     await page.locator(".cm-content:focus").waitFor();
     const readParagraphs = () => page.locator('[data-part="01.1"] > p:visible').allTextContents();

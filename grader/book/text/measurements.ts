@@ -8,6 +8,9 @@ import { UsageError } from "#support/usage-error.ts";
 
 type Tables = { readonly [name: string]: string };
 
+/** A chapter's two pages show figures from the same measurements, which take seconds. */
+const tablesBySlug = new Map<string, Promise<Tables>>();
+
 /**
  * Supplies the content of a chapter's `figure=NAME` blocks. It comes from the `figures` function in the suite's
  * `measurements.ts`, which runs the solution and any wrong answers that it needs. That function is called at most once.
@@ -17,7 +20,6 @@ export class ChapterMeasurements {
   readonly #slug: string;
   readonly #modulePath: string;
   readonly #usedNames = new Set<string>();
-  #tables: Promise<Tables> | undefined;
 
   /** Takes the path of the chapter's Markdown file. */
   constructor(path: string) {
@@ -46,8 +48,7 @@ export class ChapterMeasurements {
   }
 
   #getTables(): Promise<Tables> {
-    this.#tables ??= this.#measure();
-    return this.#tables;
+    return tablesBySlug.getOrInsertComputed(this.#slug, () => this.#measure());
   }
 
   async #measure(): Promise<Tables> {

@@ -9,7 +9,7 @@ import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { listFiles } from "#engine/course/list-files.ts";
 import { removePath } from "#support/move-file.ts";
 import { gradeClass } from "../grading/batch.ts";
-import type { JobRunner } from "../grading/job.ts";
+import type { JobOutcome, JobRunner } from "../grading/job.ts";
 import { mergeResults } from "../grading/merge.ts";
 import { runJob } from "../grading/run-job.ts";
 import { TestClass } from "../grading/test-class.ts";
@@ -26,7 +26,12 @@ const course = new TestClass({ chapters: { 90: {}, 91: {}, 92: {} } }, "login,na
 const path = join(course.path, "class");
 afterAll(() => course.close());
 
-const runTests: JobRunner = async (job, save) => save(await runJob(course.root, job, undefined));
+/** Several students handed in the same code, and two tests regrade it. The fixture's suites never change. */
+const outcomes = new Map<string, Promise<JobOutcome>>();
+const runTests: JobRunner = async (job, save) => {
+  const key = JSON.stringify({ ...job, label: "" });
+  return save(await outcomes.getOrInsertComputed(key, () => runJob(course.root, job, undefined)));
+};
 const regrade = (folder = course.folder, includes = (_: { name: string }) => true, run = runTests) =>
   gradeClass(folder, { chapters: folder.chapters, jobs: 1, run, isRegrade: true, includes });
 const readFiles = () =>

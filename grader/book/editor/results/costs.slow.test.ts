@@ -1,13 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import {
-  openEditor,
-  pollOptions,
-  replaceCode,
-  slug,
-  useFreshProfile,
-} from "#book/editor/storage/test-editor.ts";
+import { openEditor, replaceCode, slug, useFreshProfile } from "#book/editor/storage/test-editor.ts";
 import { describeBook, turnToPage, waitForVerdict } from "#book/test-server.ts";
 import { projectRoot, solutionPath } from "#engine/course/paths.ts";
 
@@ -29,7 +23,7 @@ describeBook("a part's costs", () => {
       await waitForVerdict(page);
     };
     await grade(solution);
-    await expect.poll(() => line.innerText(), pollOptions).toContain("A request takes 4.3 ms");
+    await expect.poll(() => line.innerText()).toContain("A request takes 4.3 ms");
     await expect.poll(() => page.locator("#costs").count()).toBe(0);
 
     await replaceCode(page, `// A comment.\n${solution}`);
@@ -38,17 +32,17 @@ describeBook("a part's costs", () => {
       .getByRole("row", { name: /^Messages when quiet/ })
       .getByRole("button")
       .click();
-    await expect.poll(() => page.locator("#results .row-number mark").count(), pollOptions).toBe(2);
+    await expect.poll(() => page.locator("#results .row-number mark").count()).toBe(2);
     await expect
       .poll(() => page.locator("#results .cost-line").innerText())
       .toContain("Messages when quiet: 2.");
 
     await grade(solution.replace("ctx.disk.sync();", "ctx.disk.sync(); ctx.disk.sync();"));
-    await expect.poll(readRow, pollOptions).toBe("Syncs when quiet 2 1 1");
+    await expect.poll(readRow).toBe("Syncs when quiet 2 1 1");
     await expect.poll(() => page.locator("#costs path.curve").count()).toBe(3);
     await page.reload();
     await openChart();
-    await expect.poll(readRow, pollOptions).toBe("Syncs when quiet 2 1 1");
+    await expect.poll(readRow).toBe("Syncs when quiet 2 1 1");
 
     await page
       .locator("#costs")
@@ -59,7 +53,7 @@ describeBook("a part's costs", () => {
     const newTab = await openEditor();
     await turnToPage(newTab, "01.1");
     await expect
-      .poll(() => newTab.locator("#outcome .cost-line").innerText(), pollOptions)
+      .poll(() => newTab.locator("#outcome .cost-line").innerText())
       .toContain("A request takes 6.3 ms");
     await newTab.close();
 

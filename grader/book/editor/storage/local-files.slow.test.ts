@@ -10,15 +10,7 @@ import { readExercise } from "#engine/course/backups/learner-files.ts";
 import { readPristineStubs } from "#engine/course/chapters.ts";
 import { exercisePath, projectRoot } from "#engine/course/paths.ts";
 import { createTestFolder } from "#support/test-folder.ts";
-import {
-  expectCode,
-  openEditor,
-  pollOptions,
-  replaceCode,
-  restoreVersion,
-  slug,
-  useFreshProfile,
-} from "./test-editor.ts";
+import { expectCode, openEditor, replaceCode, restoreVersion, slug, useFreshProfile } from "./test-editor.ts";
 
 const stub = readPristineStubs(projectRoot, slug)["server.ts"] as string;
 
@@ -34,8 +26,7 @@ describeBook("under npm start, the editor never loses work", () => {
   let server: ViteDevServer;
   const openLocalEditor = () => openEditor({ base: server.resolvedUrls?.local[0] });
   const getPath = () => exercisePath(root, slug, "server.ts");
-  const expectOnDisk = (text: string) =>
-    expect.poll(() => readFileSync(getPath(), "utf8"), pollOptions).toBe(text);
+  const expectOnDisk = (text: string) => expect.poll(() => readFileSync(getPath(), "utf8")).toBe(text);
 
   beforeAll(async () => {
     root = createTestFolder();

@@ -14,7 +14,6 @@ import {
   context,
   expectCode,
   openEditor,
-  pollOptions,
   replaceCode,
   restoreVersion,
   selectFile,
@@ -39,7 +38,7 @@ function answerDialogs(page: Page) {
     await page
       .locator("input[type=file]")
       .setInputFiles({ name, mimeType: "text/plain", buffer: Buffer.from(content) });
-    await expect.poll(() => dialogs.messages.slice(start).some(isLast), pollOptions).toBe(true);
+    await expect.poll(() => dialogs.messages.slice(start).some(isLast)).toBe(true);
   }
   return dialogs;
 }
@@ -120,7 +119,7 @@ describeBook("the editor never loses work", () => {
     await page.locator("input[type=file]").setInputFiles([upload("server.ts"), upload("helpers.ts")]);
     await expectCode(page, "// imported");
     await expect
-      .poll(() => alerts.join(), pollOptions)
+      .poll(() => alerts.join())
       .toMatch(/can't be told.*Replace your work in 1 file.*Imported 2 changed files/s);
     await page.getByText("Open helpers.ts").waitFor({ state: "attached" });
     await restoreVersion(page, /Before the import/);
@@ -159,10 +158,10 @@ describeBook("the editor never loses work", () => {
     await chooseFromMenu(page, /^Reset server.ts/);
     await expectCode(page, "import");
     await undoAndType("// one");
-    await expect.poll(readSaved, pollOptions).toBe(`${stub}// one`);
+    await expect.poll(readSaved).toBe(`${stub}// one`);
     await importFile("server.ts", `// imported\n${stub}// one`);
     await undoAndType(" two");
-    await expect.poll(readSaved, pollOptions).toBe(`// imported\n${stub}// one two`);
+    await expect.poll(readSaved).toBe(`// imported\n${stub}// one two`);
   });
 
   test("an archive carries the work of every chapter and its ticks to another browser", async () => {
@@ -269,7 +268,7 @@ describeBook("the editor never loses work", () => {
     await page.getByText("- // An instruction that was removed.").waitFor();
     await page.getByRole("button", { name: "Apply the changes" }).click();
     const readSaved = () => page.evaluate(`JSON.parse(localStorage["/course/#work/${slug}/server.ts"])`);
-    await expect.poll(readSaved, pollOptions).toEqual({ text: `${stub}// mine\n`, stub });
+    await expect.poll(readSaved).toEqual({ text: `${stub}// mine\n`, stub });
     await page.getByText("has no renamed.ts").waitFor();
     await selectFile(page, "renamed");
     await expectCode(page, "// in a file that is gone");
@@ -277,7 +276,7 @@ describeBook("the editor never loses work", () => {
     await page.getByText("Some of your work is in an old format").click();
     await page.getByText("// in the old format").waitFor();
     await expect
-      .poll(() => page.evaluate(`localStorage["/course/#work/${slug}"]`), pollOptions)
+      .poll(() => page.evaluate(`localStorage["/course/#work/${slug}"]`))
       .toBe(entries[`work/${slug}`]);
   });
 
@@ -332,7 +331,7 @@ describeBook("the editor never loses work", () => {
     await dialogs.importFile("work.zip", archive);
     await chooseFromMenu(page, /^Reset server.ts/);
     await expect
-      .poll(() => dialogs.messages, pollOptions)
+      .poll(() => dialogs.messages)
       .toEqual(Array(2).fill(expect.stringContaining("You have passed 01.1")));
     await expect
       .poll(() => readStorage(page))
@@ -354,7 +353,7 @@ describeBook("the editor never loses work", () => {
     const { messages, importFile } = answerDialogs(page);
     const expectImport = (path: string) =>
       expect
-        .poll(() => messages.at(-1), pollOptions)
+        .poll(() => messages.at(-1))
         .toBe(`Imported 1 changed file.\n${noProgressNote}\nexercises/${path}`);
     for (const [chapter, file] of [
       ["04-quorum-store", "replica.ts"],

@@ -12,7 +12,6 @@ import {
 import { browser } from "#support/test-browser.ts";
 
 export const slug = "01-first-node";
-export const pollOptions = { timeout: 60_000 };
 
 /** The browser profile of the test that is running. */
 export let context: BrowserContext;
@@ -57,7 +56,7 @@ export async function replaceCode(page: Page, text: string): Promise<void> {
 }
 
 export const expectCode = (page: Page, text: string) =>
-  expect.poll(() => page.locator(".cm-content").innerText(), pollOptions).toContain(text);
+  expect.poll(() => page.locator(".cm-content").innerText()).toContain(text);
 
 /** Opens the newest version in the file's history whose description matches, and restores it. */
 export async function restoreVersion(page: Page, name: RegExp): Promise<void> {
