@@ -85,7 +85,7 @@ function judgeVariant(variant: Variant, seed: number, failure: FirstFailure | un
   };
 }
 
-const shortRuns = 30;
+const shortRun = { runs: 30 };
 
 /**
  * Grades a wrong answer until it fails as expected, starting with `likelyTest`, if there is one. Each shortcut runs a
@@ -98,9 +98,8 @@ export async function catchWrongAnswer(
   likelyTest: string | undefined,
   shared: Pick<VariantOptions, "checksEvidence" | "cache"> = {},
 ): Promise<VariantResult> {
-  const short = { runs: shortRuns };
   const shortcuts =
-    likelyTest === undefined ? [short] : [{ ...short, onlyTest: likelyTest }, { onlyTest: likelyTest }];
+    likelyTest === undefined ? [shortRun] : [{ ...shortRun, onlyTest: likelyTest }, { onlyTest: likelyTest }];
   for (const options of shortcuts) {
     const result = await checkVariant(grader, variant, seed, { ...options, ...shared });
     if (result.isAsExpected) return result;

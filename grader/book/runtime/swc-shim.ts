@@ -10,12 +10,16 @@ const response = await fetch(packageUrl);
 if (!response.ok) throw new Error(`Could not download the compiler (HTTP ${response.status}).`);
 const instantiate = new Function("module", "require", await response.text());
 
+/** Each worker decodes 3 MB, and a loop takes a fraction of the time of `map`. Older browsers lack `fromBase64`. */
+function decodeBase64(text: string): Uint8Array {
+  const binary = atob(text);
+  const bytes = new Uint8Array(binary.length);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = binary.charCodeAt(i);
+  return bytes;
+}
+
 /** The parts of `node:util` and `node:buffer` that the package requires. */
-const nodeApis = {
-  TextDecoder,
-  TextEncoder,
-  Buffer: { from: (text: string) => Uint8Array.fromBase64(text) },
-};
+const nodeApis = { TextDecoder, TextEncoder, Buffer: { from: decodeBase64 } };
 
 let instance: typeof transformSync | undefined;
 
