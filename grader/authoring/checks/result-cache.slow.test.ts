@@ -73,7 +73,7 @@ test("a change to a layer invalidates a result", async () => {
 
 test.each<[string, (text: string) => string]>([
   ["empty", () => ""],
-  ["truncated", (text) => text.slice(0, -20)],
+  ["truncated", (text) => text.split("\n", 1).join().slice(0, -20)],
   ["altered", (text) => text.replaceAll('"passed"', '"failed"')],
 ])("a file that is %s is ignored, and then replaced", async (_, damage) => {
   const { isReused: _isReused, ...expected } = await grade();
