@@ -4,7 +4,10 @@
  */
 
 import { hash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import { release } from "node:os";
 import type { Connect, Plugin } from "vite";
 import { createSecret, isSameSecret } from "#support/secrets.ts";
 
@@ -43,7 +46,7 @@ export class BookLogin {
 
   readonly #requireLogin: Connect.NextHandleFunction = (request, response, next) => {
     const [, key] = /^\/\?key=(\w+)$/.exec(request.url ?? "") ?? [];
-    const isAllowed = (key !== undefined && this.#redeem(key)) || this.#hasCookie(request);
+    const isAllowed = (key !== undefined && this.#redeem(key, request.socket)) || this.#hasCookie(request);
     if (!isAllowed) {
       response.writeHead(401, { "content-type": "text/plain; charset=utf-8" });
       return void response.end("Open the whole address that npm start printed, including its key.\n");
@@ -54,14 +57,42 @@ export class BookLogin {
     response.writeHead(303, { "set-cookie": cookie, location: "/" }).end();
   };
 
-  #redeem(key: string): boolean {
+  #redeem(key: string, socket: Socket): boolean {
     if (this.#singleUseKey === undefined || !isSameSecret(key, this.#singleUseKey))
       return isSameSecret(key, this.key);
+    if (!mayBeOurBrowser(socket)) return false;
     this.#singleUseKey = undefined;
     return true;
   }
 
   #hasCookie({ headers }: IncomingMessage): boolean {
     return (headers.cookie ?? "").split(/; */).some((cookie) => isSameSecret(cookie, this.cookie));
+  }
+}
+
+/**
+ * On Linux, every user can read the browser's command line, so this checks that the other end of a connection is ours.
+ * Under WSL, the browser runs in Windows, which hides a command line from other users.
+ */
+function mayBeOurBrowser({ remoteAddress, remotePort = 0, localPort = 0 }: Socket): boolean {
+  if (process.platform !== "linux" || /microsoft/i.test(release())) return true;
+  if (remoteAddress !== "127.0.0.1") return false;
+  const toAddress = (port: number) => `0100007F:${port.toString(16).toUpperCase().padStart(4, "0")}`;
+  return readSocketTable()
+    .split("\n")
+    .some((line) => {
+      const [, from, to, , , , , uid] = line.trim().split(/\s+/);
+      return (
+        from === toAddress(remotePort) && to === toAddress(localPort) && Number(uid) === process.getuid?.()
+      );
+    });
+}
+
+/** Some sandboxes hide the table. The reader is then asked to open the printed address. */
+function readSocketTable(): string {
+  try {
+    return readFileSync("/proc/net/tcp", "utf8");
+  } catch {
+    return "";
   }
 }
