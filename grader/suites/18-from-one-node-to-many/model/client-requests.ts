@@ -38,6 +38,8 @@ export function describeRequest({ message, modes }: OpenRequest): string {
 /** The rules for Gets and Puts: which store calls each may make, and which replies justify its Done. */
 export class ClientRequests {
   readonly open: OpenRequest[] = [];
+  /** The open Gets of each key. A gateway that stops retransmitting has thousands, and each is looked up after every event. */
+  readonly #gets = new Map<string | undefined, OpenRequest[]>();
   readonly #node: NodeDriver<GatewayMessage>;
   readonly #calls: StoreCalls;
 
@@ -51,6 +53,7 @@ export class ClientRequests {
     const firstCall = this.#calls.all.length;
     const request = { message, arrivedMs, firstCall, modes, mustDrain: false, isLost: false };
     this.open.push(request);
+    if (message.type === "Get") this.#gets.getOrInsert(message.key, []).push(request);
     return request;
   }
 
@@ -61,8 +64,8 @@ export class ClientRequests {
     );
   }
 
-  listGets(key: string | undefined): OpenRequest[] {
-    return this.open.filter(({ message }) => message.type === "Get" && message.key === key);
+  listGets(key: string | undefined): readonly OpenRequest[] {
+    return this.#gets.get(key) ?? [];
   }
 
   /** Requires a request to finish or to make its next store call, unless it may wait. */
@@ -125,6 +128,11 @@ export class ClientRequests {
       (request.message.type === "Put" || request.heldDone?.values.includes(value));
     if (!isHeld) this.#checkFreshDone(request, value);
     this.open.splice(this.open.indexOf(request), 1);
+    const { key } = request.message;
+    this.#gets.set(
+      key,
+      this.listGets(key).filter((get) => get !== request),
+    );
   }
 
   /** Runs at a SetPhaseOk. Returns whether the request may have finished by now, with its Done still waiting in a batch. */
