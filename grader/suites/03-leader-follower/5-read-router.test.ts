@@ -63,8 +63,8 @@ function checkLowestMinLsn(maxLag: number | null, expected: number): void {
   );
 }
 
-/** Delivers a follower's refusal twice, which generated runs seldom do while the read is still pending. */
-function checkRepeatedRefusal(): void {
+/** Has a follower refuse a read, which few generated runs do. */
+function checkRefusal() {
   const { key, startRead, reply } = startRouter(5);
   // n2 serves entries that it hasn't synced, and then loses them, so that it is behind the session.
   const first = startRead(1);
@@ -75,11 +75,17 @@ function checkRepeatedRefusal(): void {
     anomalies.missingRetry.of(key),
     `${second.to} refused a read. Expected r to send it to the next server immediately, but it didn't`,
   );
+  return { key, follower: second.to, refuse: () => reply(second.to, second.id, 3) };
+}
+
+/** Delivers a follower's refusal twice, which generated runs seldom do while the read is still pending. */
+function checkRepeatedRefusal(): void {
+  const { key, follower, refuse } = checkRefusal();
   assertEqual(
-    reply(second.to, second.id, 3).map(({ to }) => to),
+    refuse().map(({ to }) => to),
     [],
     anomalies.needlessRetry.of(key),
-    `${second.to} refused a read, and that refusal arrived again after r had moved on. The recipients of further messages`,
+    `${follower} refused a read, and that refusal arrived again after r had moved on. The recipients of further messages`,
   );
 }
 
@@ -132,6 +138,7 @@ describe("Step 3: Monotonic reads", () => {
 
   test("a read tries each server in turn, and is answered once, over an unreliable network", () => {
     checkRouter({ faultWeights: noCrashes, hasWrites: false, hasMaxLag: false, gradesReadOrder: true }, 20);
+    checkRefusal();
   });
 });
 

@@ -5,6 +5,7 @@ import {
   checkNode,
   checkProperty,
   createMany,
+  failPace,
   fuzz,
   hasTimeToRetry,
   LargeRun,
@@ -15,7 +16,7 @@ import {
   waitFor,
 } from "#engine/testkit/index.ts";
 import { select } from "#lib/query";
-import { app } from "#lib/sim";
+import { app, NodeHarness } from "#lib/sim";
 import { pluralize } from "#lib/text";
 import type { Exercise, RouterMessage, Select } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
@@ -79,6 +80,25 @@ function checkRetries(): void {
         `Expected another Select after retryMs (${retryMs} ms), but r1 sent none in ${r1.nowMs - startMs} ms`,
     );
   }
+}
+
+/** Has one shard reply just before another's retry is due, which a generated run may never do. */
+function checkPaceAfterReply(): void {
+  const retryMs = 200;
+  const table = { name: vary("orders"), shardKey: "id" };
+  const shards = ["s1", "s2"];
+  const router = new exercise.Router({ table, retryMs, deadlineMs: patientTimeoutMs });
+  const r1 = new NodeHarness(router, { self: "r1", peers: shards });
+  r1.receive(app, { type: "QueryRequest", seq: 1, query: { from: table.name, columns: ["id"] }, shards });
+  r1.advance(0.9 * retryMs);
+  r1.receive("s2", { type: "Rows", seq: 1, rows: [] });
+  r1.advance(0.6 * retryMs);
+  if (r1.sent.filter(({ to }) => to === "s1").length < 2)
+    failPace(
+      anomalies.missingSelect.of(1, "s1"),
+      `s2 replied to query 1 after ${0.9 * retryMs} ms, and s1 didn't. ` +
+        `Expected another Select to s1 after retryMs (${retryMs} ms), but r1 sent none in ${r1.nowMs} ms`,
+    );
 }
 
 function checkResults(features: QueryFeatures, runs: number): void {
@@ -210,5 +230,6 @@ describe("Costs and conventions", () => {
       gradesMinorRules: true,
     });
     checkSilentShard(true);
+    checkPaceAfterReply();
   });
 });

@@ -45,7 +45,8 @@ export function checkRetransmissionAfterClockStep(work: Exercise): void {
     ["GetMap", "Request"].map((type) => ({
       description: `the router's wall clock stepped back while its ${type} was unanswered`,
       run(model, node) {
-        const errorMs = 100 * model.timeScaleMs;
+        // A router that waits for its clock to catch up must still be waiting when its grace period ends.
+        const errorMs = 86_400_000;
         // The clock starts at 0, and can't step back from there.
         node.jumpClock(errorMs);
         if (type === "Request") {
