@@ -12,6 +12,7 @@ import { checkGatewayLife } from "./directed/long-life.ts";
 import {
   assertDeps,
   checkSession,
+  checkSessionKeys,
   checkTokenSize,
   createConfig,
   sendRequest,
@@ -101,8 +102,10 @@ describe("Step 1: Forward a request", () => {
 });
 
 describe("Step 2: Session tokens", () => {
-  test("a read waits for all of its session's writes, whichever gateways they went through", () =>
-    checkProperty((random) => checkSession(work, random, enabled), { runs: 60 }));
+  test("a read waits for all of its session's writes, whichever gateways they went through", () => {
+    checkProperty((random) => checkSession(work, random, enabled), { runs: 60 });
+    checkSessionKeys(work, enabled);
+  });
 
   test("a user who reloads the page sees her own comment", () => {
     runScenario(scenarios.ownComments, work, { minCompleted: 10 });

@@ -16,6 +16,7 @@ import {
   checkYesVotes,
 } from "./directed/coordinator.ts";
 import { CoordinatorHarness, peers, timeouts } from "./directed/coordinator-harness.ts";
+import { checkRequestIds } from "./directed/hostile-names.ts";
 import { checkCoordinatorLoad } from "./directed/load.ts";
 import { checkCoordinatorLife } from "./directed/long-life.ts";
 import { checkOldCommit } from "./directed/long-waits.ts";
@@ -182,8 +183,10 @@ describe("Step 6: Unique transaction IDs", () => {
 });
 
 describe("The whole part", () => {
-  test("decisions stay correct across crashes", () =>
-    checkCoordinator(work, { faults: "crashes", hasInquiries: false }, 60));
+  test("decisions stay correct across crashes", () => {
+    checkCoordinator(work, { faults: "crashes", hasInquiries: false }, 60);
+    checkRequestIds(work);
+  });
 
   test("under load, every commit is durable before it is announced", () => checkCoordinatorLoad(work));
 

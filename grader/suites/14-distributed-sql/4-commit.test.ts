@@ -25,6 +25,7 @@ import {
   steadyAudits,
   unansweredReads,
 } from "./directed/gateway.ts";
+import { checkGatewayNames } from "./directed/hostile-keys.ts";
 import { checkGatewayLife, gatewayOperations } from "./directed/long-life.ts";
 import { checkGateway } from "./model/gateway.ts";
 import { scenarios } from "./scenarios/index.ts";
@@ -98,6 +99,7 @@ describe("The whole part", () => {
   test("concurrent transactions survive lost, duplicate and stale messages", () => {
     checkGatewayRuns(exercise, [...listOverlapRuns(wholeRequest), steadyAudits]);
     checkGateway(exercise, { conflicts: true, faults: true }, 30, 80);
+    checkGatewayNames(exercise);
   });
 
   test("a gateway never gives up, however large the transaction or long the trouble", () =>

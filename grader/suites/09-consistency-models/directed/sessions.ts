@@ -1,8 +1,10 @@
 import {
   assertThat,
   type Choices,
+  checkDirectedRuns,
   drawNodeIds,
   fail,
+  listHostileNames,
   receiveAndSettle,
   vary,
 } from "#engine/testkit/index.ts";
@@ -114,14 +116,14 @@ class SessionRun {
     this.#start = (self) => startGateway(work, config, self, seed);
   }
 
-  /** Writes a new key. The replica that gets the Put names the write, and `seq` must be higher than any so far. */
-  write(seq: number): void {
-    const key = this.#createKey();
+  /** Writes a new key, and returns the `opId`. The replica that gets the Put names the write, and `seq` must be higher than any so far. */
+  write(seq: number, key = this.#createKey()): string {
     const { to, opId, answer } = this.#send("Write", key);
     const write = { node: to, seq };
     answer({ type: "PutReply", opId, write });
     this.stored.push({ key, write });
     this.session.steps.push({ action: "wrote", write });
+    return opId;
   }
 
   /** Reads the key of a write, which may be another user's. For null, it reads a key that nobody has written. */
@@ -190,12 +192,29 @@ export function checkSession(
   random.list(2, 10, () => {
     const isRead = random.chance(0.5);
     lastSeq += random.between(1, 2);
-    if (!isRead) return run.write(lastSeq);
+    if (!isRead) return void run.write(lastSeq);
     if (random.chance(0.15)) return run.read(null);
     if (!random.chance(0.8) && run.stored.length > 0) return run.read(random.pick(run.stored).write);
     // A read may return an older write than the session has seen, under another key.
     run.read({ node: random.pick(config.replicas), seq: random.between(1, lastSeq) });
   });
+}
+
+/** Has a session write and read a key that is cut from the gateway's own token and `opId`, or that has a separator. */
+export function checkSessionKeys(work: Exercise, enabled: readonly Guarantee[]): void {
+  const config = createConfig(enabled);
+  const x = vary("x");
+  const first = new SessionRun(work, config);
+  const opId = first.write(1, x);
+  checkDirectedRuns(
+    listHostileNames([first.session.token, opId], [x]).map((key) => (plan) => {
+      plan.step(`a session wrote ${x}, and then wrote and read the key ${JSON.stringify(key)}`);
+      const run = new SessionRun(work, config);
+      run.write(1, x);
+      run.write(2, key);
+      run.read(run.stored[1]!.write);
+    }),
+  );
 }
 
 /** Checks the size of the token after a long session. */

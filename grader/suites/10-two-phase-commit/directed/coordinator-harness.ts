@@ -16,9 +16,9 @@ export class CoordinatorHarness extends SyncCountingHarness<CoordinatorMessage> 
   }
 
   /** Submits a transaction, and returns the ID that the coordinator gave it. */
-  submit(participants = peers): TransactionId {
+  submit(participants = peers, requestId = vary("r1")): TransactionId {
     const work = Object.fromEntries(participants.map((peer) => [peer, vary("work")]));
-    const sent = this.receiveAndSettle(app, { type: "Submit", requestId: vary("r1"), work });
+    const sent = this.receiveAndSettle(app, { type: "Submit", requestId, work });
     const prepare = sent.map(({ message }) => message).findLast((message) => message.type === "Prepare");
     assertThat(
       prepare !== undefined,
@@ -33,8 +33,8 @@ export class CoordinatorHarness extends SyncCountingHarness<CoordinatorMessage> 
   }
 
   /** Submits a transaction and has every participant vote yes. Fails unless they are all told to commit. */
-  commit(): TransactionId {
-    const id = this.submit();
+  commit(requestId?: string): TransactionId {
+    const id = this.submit(peers, requestId);
     const sent = peers.flatMap((peer) => this.vote(id, peer, true));
     assertEqual(
       listRecipients(sent, "Commit"),

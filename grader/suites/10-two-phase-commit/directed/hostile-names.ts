@@ -1,12 +1,15 @@
 import {
   assertEqual,
+  assertThat,
   checkDirectedRuns,
   listHostileNames,
   RestartableHarness,
   vary,
+  waitFor,
 } from "#engine/testkit/index.ts";
 import type { Action, Exercise, ParticipantMessage, Vote, WorkResult } from "#protocol/10-two-phase-commit";
 import { anomalies } from "../rules.ts";
+import { CoordinatorHarness, timeouts } from "./coordinator-harness.ts";
 
 class BankHarness extends RestartableHarness<ParticipantMessage> {
   constructor({ Participant }: Exercise, names: readonly string[]) {
@@ -62,6 +65,39 @@ export function checkParticipantNames(work: Exercise): void {
         [101, 105],
         anomalies.wrongBalance.of(name),
         `${story}. After a restart and its commit, the two balances`,
+      );
+    }),
+  );
+}
+
+/** Uses each name as the `requestId` of a commit that a restart interrupts. An ordinary one comes first, as a control. */
+export function checkRequestIds(work: Exercise): void {
+  const ordinary = vary("r");
+  const first = new CoordinatorHarness(work);
+  first.commit(ordinary);
+  const names = listHostileNames([...first.node.bufferedDisk.records.keys()], [ordinary]);
+  checkDirectedRuns(
+    [ordinary, ...names].map((requestId) => () => {
+      const c = new CoordinatorHarness(work);
+      const id = c.commit(requestId);
+      const story = `c committed the request ${JSON.stringify(requestId)} as ${JSON.stringify(id)}`;
+      const listSent = () => c.node.sent.map(({ message }) => message);
+      const result = listSent().find((message) => message.type === "SubmitResult");
+      if (result)
+        assertEqual(
+          result.requestId,
+          requestId,
+          anomalies.malformedMessage.of(id),
+          `${story}. The requestId in its SubmitResult`,
+        );
+      c.node.clearSent();
+      c.crashAndRestart("all");
+      const isResent = () => listSent().some((message) => message.type === "Commit" && message.id === id);
+      assertThat(
+        waitFor(c.node, { until: isResent, paceMs: timeouts.retryMs }),
+        anomalies.abandonedCommit.of(id),
+        `${story}, and restarted before any Ack. Expected another Commit with that ID, got none` +
+          (requestId === ordinary ? "" : ". Any string can be a requestId, even this one"),
       );
     }),
   );

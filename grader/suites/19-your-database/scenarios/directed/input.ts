@@ -11,13 +11,16 @@ import { KeyClient } from "../shard-workload.ts";
 import { createAccounts, deposit, execute, getRow, openingBalance, select, update } from "../sql.ts";
 import type { Task } from "../tasks.ts";
 
+/** It breaks code that joins fields with any of these, and splits them again. */
+const punctuated = "k/:,|;-_#.!$%&*+=@~^ 1";
+
 /** Rolls back many transactions whose keys and timestamps are easy to confuse, and checks each one after a restart. */
 export function* rollBackLookalikes(load: Load): Task {
   const { driver } = load;
-  const keys = ["", "k", "K", "k1", "k11", "1k", "k 1", "k/1", "k:1", "7"];
+  const keys = ["", "k", "K", "k1", "k11", "1k", "k 1", "k/1", "k:1", "7", punctuated];
   const timestamps = [0, 1, 1.25, 1.5, 2, 11, 12, 21, 2 ** 32 + 1];
   function* expectAborted(command: Command): Task {
-    const requestId = driver.createRequestId();
+    const requestId = driver.createRequestId() + (command.key === punctuated ? punctuated : "");
     const { node, reply } = yield* load
       .connect("c1")
       .request<CallResult>({ type: "Call", requestId, command });
