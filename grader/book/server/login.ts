@@ -72,7 +72,7 @@ export class BookLogin {
 
 /**
  * On Linux, every user can read the browser's command line, so this checks that the other end of a connection is ours.
- * Under WSL, the browser runs in Windows, which hides a command line from other users.
+ * Under WSL, the browser runs in Windows, so its end isn't in the table.
  */
 function mayBeOurBrowser({ remoteAddress, remotePort = 0, localPort = 0 }: Socket): boolean {
   if (process.platform !== "linux" || /microsoft/i.test(release())) return true;
