@@ -36,6 +36,8 @@ interface StepWorkload {
   readonly slug: string;
   readonly part: PartRubric;
   readonly description: string;
+  /** The number of the step that fails. */
+  readonly step: number;
   /** The chapter's files, apart from index.ts, by name. */
   readonly files: StepFiles;
   readonly wrong: string;
@@ -97,7 +99,15 @@ async function chooseSlip(grader: Grader, slug: string, id: string): Promise<Ste
     const description = `the wrong answer ${name}, which fails step ${findStep(test) + 1} of ${steps.length} of ${id}`;
     const files = readSolution(slug);
     const wrong = readFileSync(join(overlay[0] as string, part.file), "utf8");
-    return { slug, part, description, files, wrong, fixed: files.get(part.file) as string };
+    return {
+      slug,
+      part,
+      description,
+      step: findStep(test) + 1,
+      files,
+      wrong,
+      fixed: files.get(part.file) as string,
+    };
   }
   throw new Error(`No wrong answer of ${id} changes only ${part.file}, and passes the first step.`);
 }
@@ -115,7 +125,8 @@ async function chooseHalfWritten(slug: string, id: string): Promise<StepWorkload
     if (quotation === quietQuotations.todo || edited.join() !== part.file) continue;
     const description = `the lesson's code after step ${step} of ${stepCount} of ${id}, which fails the next step`;
     const versions = { wrong: files.get(part.file) as string, fixed: next.get(part.file) as string };
-    return { slug, part, description, files: new Map([...readSolution(slug), ...files]), ...versions };
+    const all = new Map([...readSolution(slug), ...files]);
+    return { slug, part, description, step: step + 1, files: all, ...versions };
   }
   throw new Error(`No step in the first half of ${id} fails until only ${part.file} is edited.`);
 }
@@ -248,6 +259,9 @@ async function measureBook(
   if (await page.locator("html[data-local]").count()) throw new Error("The page would write to exercises/.");
   await gradePart(page, part.part);
   await waitForVerdict(page);
+  // The result below the code is about the step whose page is open.
+  const heading = page.locator(`[data-step-of="${part.part}"] h3`).nth(workload.step - 1);
+  await page.evaluate(`location.hash = "${await heading.getAttribute("id")}"`);
   return await compareWaits("the book", workload, async (text) => {
     await page.getByRole("tab", { name: part.file }).click();
     await page.locator(`.cm-content[aria-label="${part.file}"]`).press("ControlOrMeta+a");
