@@ -63,6 +63,7 @@ export const stubsByRelease: { readonly [release: string]: string } = {
     26eaa7b76de6 2c0cfeb1c734 8ad83923d7a7 56e67c05b576 94d8e573cc3f 710b36145565 d2ef83b93bb0 daa022689941
     688eef47d122 e19ad5ac3545 00c1e2e24e54 607bacdb36cc 22dbdc6da7c2 b91ebb43cee9 54bb9b9e0992 88d25d150e27
     6440e0c9a1c5 dcf5520d9b75 78c9184a6969 3aad6037a0a8 c792baca02df 75e1ef92537e 4a0d39a626f3 8315e7fe0ba2`,
+  "2.5": "48b131e01f90",
 };
 
 /** The fingerprints of the stubs of all releases. */
