@@ -1,3 +1,5 @@
+// A reader who imports this checks it with the exercises' tsconfig.json, which lacks the types for `await using`.
+/// <reference lib="esnext.disposable" />
 import { existsSync } from "node:fs";
 import { isBuiltin, SourceMap } from "node:module";
 import { dirname, resolve } from "node:path";
