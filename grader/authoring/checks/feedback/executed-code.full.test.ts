@@ -34,8 +34,8 @@ const variants = ["04-quorum-store", "10-two-phase-commit", "12-raft"]
 const session = new Session();
 
 beforeAll(() => {
-  // V8 doesn't count the calls of a function that it has inlined.
-  setFlagsFromString("--no-opt");
+  // V8 doesn't count the calls of a function that it has inlined, and both of its optimizing compilers inline.
+  setFlagsFromString("--no-turbofan --no-maglev");
   session.connect();
   session.post("Profiler.enable");
   session.post("Profiler.startPreciseCoverage", { callCount: true, detailed: true });
@@ -43,7 +43,7 @@ beforeAll(() => {
 afterAll(() => {
   session.post("Profiler.stopPreciseCoverage");
   session.disconnect();
-  setFlagsFromString("--opt");
+  setFlagsFromString("--turbofan --maglev");
 });
 
 /** Returns what has run since the last call. */

@@ -22,7 +22,7 @@ afterAll(() => grader.close());
 /** Only a command or a path may be wider, since wrapping those would keep them from being pasted or clicked. */
 const findWideLines = (lines: readonly string[], width = 80) =>
   lines.filter(
-    (line) => line.length > width && !/npm run |^ *(where|viewer)? *\S+\.(ts|html)\S*$/.test(line),
+    (line) => line.length > width && !/npm run |^ *(where|viewer)? *\S+\.(ts|html|md)\S*$/.test(line),
   );
 const removeLayout = (text: string) => text.replace(/[\s└]/g, "");
 
