@@ -27,7 +27,8 @@ async function takeSkip(root: string, part: PartRubric, step: number): Promise<v
   // An undo takes the learner to its step, without a grading.
   await updateProgress(root, { type: "skip-undone", skip: { part: part.part, step, replaced: {} } });
   expect((await skipStep(root, part)).join(" ")).toContain("Nothing has changed yet");
-  expect((await skipStep(root, part)).join(" ")).toMatch(/^Replaced /);
+  // Some steps, such as those of 04.3, edit the code of an earlier part, which is announced first.
+  expect((await skipStep(root, part)).join(" ")).toMatch(/^(You have passed .* its tick\. )?Replaced /);
 }
 
 test(
