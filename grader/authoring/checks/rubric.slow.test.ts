@@ -35,7 +35,8 @@ afterAll(() => vitest.close());
 test.each(listChapters(projectRoot))(
   "the titles read from the source of %s are the tests that Vitest finds, in order",
   async (slug) => {
-    const { testModules: modules } = await vitest.collect([`grader/suites/${slug}/`]);
+    // By default Vitest only parses the files, and so doesn't expand a `test.each`.
+    const { testModules: modules } = await vitest.collect([`grader/suites/${slug}/`], { staticParse: false });
     const listed = new Map<string, readonly string[]>();
     const found = new Map<string, readonly string[]>();
     for (const { part, tests, headings = [] } of (await loadRubric(projectRoot, slug)).parts) {
