@@ -17,8 +17,8 @@ const policy = {
   runs: 2,
 };
 
-/** Two of the uploads lack the server's sync, so part 01.1 earns 4.47 of its 9 points: 51.47 of 56. */
-const withoutSync = 45.96;
+/** Two of the uploads lack the server's sync, so part 01.1 earns 4.05 of its 9 points: 51.05 of 56. */
+const withoutSync = 45.58;
 
 describeConfined("a class on Moodle", () => {
   const scratch = createTestFolder();
@@ -104,8 +104,8 @@ describeConfined("a class on Moodle", () => {
     const chapters = { "01": { due, weight: 30 }, "02": { due, weight: 10 } };
     writeFiles(folder, { "class.json": JSON.stringify({ ...policy, chapters, partNumbering: 2 }) });
     expect(await grade([...intake, "--chapters=01,02"])).toContain("this deadline's mark is out of 40");
-    // The upload has only chapter 01, whose 51.47 of 56 count as 27.57 of the 40.
-    expect(readMarks("moodle/01+02.csv", 3)).toMatchObject({ jose: 68.93, sinead: 68.93 });
+    // The upload has only chapter 01, whose 51.05 of 56 count as 27.35 of the 40.
+    expect(readMarks("moodle/01+02.csv", 3)).toMatchObject({ jose: 68.38, sinead: 68.38 });
     const archive = readFileSync(join(folder, "reports/01+02/moodle-feedback.zip"), "utf8");
     expect(archive).toContain("_assignsubmission_file_01+02-feedback.html");
   });
