@@ -32,8 +32,8 @@ export function checkCommitClaims(nodes: readonly NodeId[]): Invariant {
 class ParticipantClaims implements ClaimReader<Message> {
   readonly #self: NodeId;
   readonly #works = new Map<TransactionId, Work>();
-  /** The transactions for which the participant has been sent a Commit or an Abort. */
-  readonly #ended = new Set<TransactionId>();
+  /** The first decision that the participant has been sent for each transaction. */
+  readonly #ended = new Map<TransactionId, "Commit" | "Abort">();
   /** For each account, the last add that it has been told to commit. */
   readonly #lastAdds = new Map<string, Add>();
 
@@ -53,7 +53,7 @@ class ParticipantClaims implements ClaimReader<Message> {
       for (const action of this.#works.get(message.id) ?? [])
         if (action.op === "add") this.#lastAdds.set(action.account, action);
     if (message.type === "Commit") this.#committing.add(message.id);
-    this.#ended.add(message.id);
+    if (!this.#ended.has(message.id)) this.#ended.set(message.id, message.type);
   }
 
   suspectTornBatch(): CrashSuspicion<Message> | undefined {
@@ -81,6 +81,8 @@ class ParticipantClaims implements ClaimReader<Message> {
   onSend(_to: NodeId, message: Message): DurabilityClaim<Message> | undefined {
     const action = "id" in message ? this.#works.get(message.id)?.at(-1) : undefined;
     if (!action) return undefined;
+    // Acknowledging an Abort wastes a message, but promises nothing.
+    if (message.type === "Ack" && this.#ended.get(message.id) === "Abort") return undefined;
     if (message.type === "Ack") this.#committing.delete(message.id);
     if (message.type === "Vote" && message.yes && !this.#ended.has(message.id)) {
       this.#noteOutcomes(message as Vote<WorkResult>);
