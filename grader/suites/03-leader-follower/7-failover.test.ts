@@ -8,6 +8,7 @@ import {
   checkFencing,
   checkFirstFailover,
   checkManager,
+  checkOldFollowings,
   checkQuorumSizes,
 } from "./directed/runs.ts";
 import { noCrashes } from "./model/shared.ts";
@@ -40,6 +41,7 @@ describe("Step 4: One leader per epoch", () => {
       { faultWeights: noCrashes, allowLoss: false, hasRival: false, isSynchronous: true },
       20,
     );
+    checkOldFollowings(work);
   });
 });
 

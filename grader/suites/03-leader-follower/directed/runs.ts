@@ -120,6 +120,14 @@ export function checkEveryQuorum(work: Exercise, gradesMinorRules = false): void
   });
 }
 
+/** Fails over twice, and answers the second failover's Follows only with replies to the first. */
+export function checkOldFollowings(work: Exercise): void {
+  forEachQuorum(work, false, (model) => {
+    model.completeFailover();
+    model.repeatOldFollowings();
+  });
+}
+
 export function checkManagerCrashes(work: Exercise, allowLoss: boolean): void {
   checkCrashSweep<FailoverMessage, FailoverModel>(
     (random, node) =>

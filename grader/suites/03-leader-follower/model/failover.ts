@@ -145,6 +145,17 @@ export class FailoverModel
     }
   }
 
+  /** Runs one more failover whose Follows are lost, so that only the duplicates of earlier epochs' replies arrive. */
+  repeatOldFollowings(): void {
+    const { node } = this;
+    node.runHealthy(this.timeScaleMs);
+    const replies = node.network.delivered.filter(({ message }) => message.type === "Following");
+    this.#cluster.heal({ Follow: this.#config.servers });
+    this.#runUntil("FailoverDone");
+    for (const reply of replies) node.transmit(reply);
+    node.runHealthy(2 * this.#config.phaseTimeoutMs);
+  }
+
   /** Lets duplicates of the latest replies reach the manager, and then has the operator ask for a failover. */
   probe(): void {
     this.#repeatReplies();
