@@ -3,14 +3,16 @@
  * state that a worker would reset between suites. Otherwise, a replay in one file changes the seeds of the next.
  */
 
-import { mkdtempSync } from "node:fs";
+import { mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { configureGlobal } from "fast-check";
-import { afterAll, inject } from "vitest";
+import { afterAll, expect, inject, vi } from "vitest";
 import { installTraps } from "#lib/sim";
 import { removeTestFolders } from "#support/test-folder.ts";
 import { prepareTestFolders } from "./engine/build/state-folders.ts";
+import { resetOutput } from "./engine/runner/worker/console.ts";
 import { stopGuardingBuiltIns } from "./engine/runner/worker/guard-built-ins.ts";
+import { resetSharing } from "./engine/runner/worker/sharing.ts";
 import { beginTest } from "./engine/runner/worker/test-outcome.ts";
 import { resetProbes } from "./engine/testkit/context/probe-counters.ts";
 import { defaultRuns, defaultSeed, setSettings } from "./engine/testkit/context/settings.ts";
@@ -26,6 +28,14 @@ installTraps();
 configureGlobal({ seed: inject("baseSeed") });
 setSettings({ seed: defaultSeed, runs: defaultRuns });
 resetProbes();
+resetOutput();
+resetSharing("process");
 stopGuardingBuiltIns();
 beginTest();
 afterAll(removeTestFolders);
+
+// A mock would miss a module that an earlier file has loaded, and stay in the modules that later files get.
+if (/^vi\.mock\(/m.test(readFileSync(expect.getState().testPath as string, "utf8"))) {
+  vi.resetModules();
+  afterAll(() => void vi.resetModules());
+}

@@ -1,10 +1,7 @@
-import { afterAll, afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { crowdedLength } from "#book/client/storage.ts";
 import { addPass, listPasses } from "./backups.ts";
 
-// Test files share their modules, so these mocks must neither miss a module that is loaded, nor stay in one.
-vi.hoisted(() => vi.resetModules());
-afterAll(() => void vi.resetModules());
 vi.mock("#book/client/progress-store.ts", () => ({ listSkips: () => [] }));
 afterEach(() => vi.unstubAllGlobals());
 

@@ -1,14 +1,11 @@
 /* Opens a chapter under a stand-in for `npm start`, with one file that is saved as Windows-1252. */
 import { unzipSync } from "fflate";
-import { afterAll, afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { hashString } from "#lib/random";
 import { decodeLosslessly, decodeText } from "#support/decode-text.ts";
 import { exportWork } from "./transfer.ts";
 import { WorkspaceFiles } from "./workspace-files.ts";
 
-// Test files share their modules, so these mocks must neither miss a module that is loaded, nor stay in one.
-vi.hoisted(() => vi.resetModules());
-afterAll(() => void vi.resetModules());
 vi.mock("#book/client/local-api.ts", () => ({ isLocalServer: true, onFileSaved() {} }));
 vi.mock("#book/client/course-path.ts", () => ({ course: {} }));
 vi.mock("#book/client/create-element.ts", () => ({ createElement: () => ({ click() {} }) }));
