@@ -1,9 +1,8 @@
-import { execFile } from "node:child_process";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { projectRoot } from "#engine/course/paths.ts";
+import { runProcess } from "#support/subprocess.ts";
 import { createTestFolder } from "#support/test-folder.ts";
 
 const quotePath = (path: string) => JSON.stringify(join(projectRoot, path));
@@ -34,10 +33,8 @@ async function runInOneProcess(bodies: readonly string[]): Promise<string[]> {
   for (const [index, body] of bodies.entries())
     writeFileSync(join(folder, `${index}.test.mjs`), `import { expect, test, vi } from "vitest";\n${body}`);
   const args = [join(projectRoot, "node_modules/vitest/vitest.mjs"), "run", "--reporter=tap-flat"];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: folder }).catch(
-    (error) => error,
-  );
-  return stdout.match(/^(not )?ok\b/gm);
+  const { stdout } = await runProcess(process.execPath, args, { cwd: folder });
+  return stdout.match(/^(not )?ok\b/gm) ?? [];
 }
 
 test("a test file doesn't see what an earlier one printed, or how it shared modules", async () => {
