@@ -10,6 +10,7 @@ import { afterAll, expect, inject, vi } from "vitest";
 import { installTraps } from "#lib/sim";
 import { removeTestFolders } from "#support/test-folder.ts";
 import { prepareTestFolders } from "./engine/build/state-folders.ts";
+import { isCall, listNodes, parse } from "./engine/compiler/ast.ts";
 import { resetOutput } from "./engine/runner/worker/console.ts";
 import { stopGuardingBuiltIns } from "./engine/runner/worker/guard-built-ins.ts";
 import { resetSharing } from "./engine/runner/worker/sharing.ts";
@@ -34,8 +35,12 @@ stopGuardingBuiltIns();
 beginTest();
 afterAll(removeTestFolders);
 
+const source = readFileSync(expect.getState().testPath as string, "utf8");
+const hasMocks = listNodes(parse(source)).some(
+  (node) => isCall(node) && source.slice(node.callee.start, node.callee.end) === "vi.mock",
+);
 // A mock would miss a module that an earlier file has loaded, and stay in the modules that later files get.
-if (/^vi\.mock\(/m.test(readFileSync(expect.getState().testPath as string, "utf8"))) {
+if (hasMocks) {
   vi.resetModules();
   afterAll(() => void vi.resetModules());
 }

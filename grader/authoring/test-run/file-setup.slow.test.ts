@@ -52,6 +52,6 @@ test("a test file doesn't see what an earlier one printed, or how it shared modu
 test("a mock applies to its own file, and to no other, whatever ran before", async () => {
   const expectValue = (value: string) =>
     `import { seen } from "./user.mjs";\ntest("sees", () => expect(seen).toBe("${value}"));`;
-  const mocking = `vi.mock("./source.mjs", () => ({ value: "mock" }));\n${expectValue("mock")}`;
+  const mocking = `  vi.mock("./source.mjs", () => ({ value: "mock" }));\n${expectValue("mock")}`;
   expect(await runInOneProcess([mocking, expectValue("real"), mocking])).toEqual(["ok", "ok", "ok"]);
 });
